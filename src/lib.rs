@@ -26,7 +26,8 @@ pub mod kafka;
 // Row 6: what records do.
 pub mod image;
 
-// The objects of a cluster, and their fields.
+// What follows from a state; the objects of a cluster, and their fields.
+pub mod analysis;
 pub mod model;
 
 // Row 7: answers.

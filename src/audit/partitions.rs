@@ -3,7 +3,8 @@
 
 use super::by_id::ById;
 use super::{Check, Context, Directory, Part, Rule, Standing, Violations};
-use crate::image::{Among, Candidates, ConfigSource, Partition, PartitionView, Topic};
+use crate::analysis::{Among, Candidates, ConfigSource};
+use crate::image::{Partition, PartitionView, Topic};
 use crate::kafka::levels;
 use crate::model::Id;
 use crate::source::RecordRef;

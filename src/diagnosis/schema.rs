@@ -1,8 +1,8 @@
 //! The schemas of types that have a form of their own in JSON.
 
 use super::Cause;
+use crate::analysis::ConfigSource;
 use crate::ids::{Timestamp, Uuid};
-use crate::image::ConfigSource;
 use crate::model::Fields;
 use crate::problem::{Code, Problem};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};

@@ -11,9 +11,8 @@ mod part;
 
 pub use part::{Gone, NotAPart, Part};
 
-use crate::image::{
-    Among, Candidates, ConfigSource, EffectiveConfigs, Image, MinIsr, Partition, PartitionView, Topic, UncleanElections,
-};
+use crate::analysis::{Among, Candidates, ConfigSource, EffectiveConfigs, MinIsr, UncleanElections};
+use crate::image::{Image, Partition, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};

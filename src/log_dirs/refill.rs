@@ -1,7 +1,8 @@
 //! Where a replica without a directory gets its records from, once its broker has started and made it anew.
 
 use super::log_dir::LogDir;
-use crate::image::{EffectiveConfigs, Image, PartitionView, Topic, UncleanElections};
+use crate::analysis::{EffectiveConfigs, UncleanElections};
+use crate::image::{Image, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
 
 /// What becomes of the records that a replica held. Brokers are told by their ids.

@@ -1,7 +1,8 @@
 //! What follows from a whole state, worked out once when the first field asks for it.
 
 use super::{Id, Object, Part};
-use crate::image::{EffectiveConfigs, MinIsr, Setting, State};
+use crate::analysis::{EffectiveConfigs, MinIsr, Setting};
+use crate::image::State;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::{Arc, OnceLock};
 

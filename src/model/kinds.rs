@@ -446,7 +446,7 @@ pub fn ids(state: &State, kind: Kind) -> Vec<Id> {
             read.chain(ignored).chain(side.map(Id::SideFile)).collect()
         }
         Kind::EffectiveConfig => {
-            let configs = crate::image::EffectiveConfigs::of(image, None);
+            let configs = crate::analysis::EffectiveConfigs::of(image, None);
             let of_broker = |&id: &i32| {
                 let keys = configs.set_for_broker(id).into_keys();
                 keys.map(move |key| Id::EffectiveConfig(id, key)).collect::<Vec<_>>()

@@ -1,8 +1,9 @@
 //! What the state of a copy holds of its cluster: features, brokers, counts, transactions, and the migration
 //! from ZooKeeper.
 
+use crate::analysis::PartitionCounts;
 use crate::diagnosis::PointInTime;
-use crate::image::{PartitionCounts, State, TransactionEnd};
+use crate::image::{State, TransactionEnd};
 use crate::kafka::codes::{ConfigResourceType, ZkMigrationState};
 use crate::log::{Log, Options};
 use crate::model::{Id, Value, static_configs};

@@ -2,7 +2,8 @@
 
 use super::cluster::{Cluster, range};
 use super::request::{Kind, Request};
-use crate::image::{Image, MIN_ISR, Resource};
+use crate::analysis::MIN_ISR;
+use crate::image::{Image, Resource};
 use crate::kafka::features::{self, ELR_VERSION};
 use crate::kafka::levels::{CONTROLLERS_UNREGISTER, LevelText, METADATA_VERSION};
 use crate::source::RecordRef;

@@ -3,8 +3,9 @@
 
 use crate::made::{D1, D2, T, broker, change, cluster, config, controller, feature, partition, state, topic, voters};
 use crate::support::samples;
+use kraftlens::analysis::EffectiveConfigs;
 use kraftlens::ids::{Offset, Uuid};
-use kraftlens::image::{EffectiveConfigs, State};
+use kraftlens::image::State;
 use kraftlens::impact::{Gone, Harm, Part, Without};
 use kraftlens::log::{Log, Moment, Options};
 use kraftlens::record::RecordBuilder;

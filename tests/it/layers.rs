@@ -12,7 +12,7 @@ const ROWS: &[&[&str]] = &[
     &["record"],
     &["kafka"],
     &["image"],
-    &["model"],
+    &["analysis", "model"],
     &["carve", "diff", "verify", "history", "activity", "preflight", "impact", "audit", "log_dirs", "compare"],
     &["tree", "table", "record_text"],
     &["diagnosis"],

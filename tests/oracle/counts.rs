@@ -3,7 +3,8 @@
 use crate::harness;
 use crate::history::History;
 use crate::support::trees;
-use kraftlens::image::{PartitionCounts, State};
+use kraftlens::analysis::PartitionCounts;
+use kraftlens::image::State;
 use kraftlens::log::{Log, Options};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};

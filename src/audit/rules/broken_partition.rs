@@ -1,5 +1,5 @@
+use crate::analysis::{Among, repeats};
 use crate::audit::{Case, Check, Rule};
-use crate::image::{Among, repeats};
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {

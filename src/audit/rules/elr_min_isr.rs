@@ -1,7 +1,8 @@
+use crate::analysis::MIN_ISR;
 use crate::audit::commands::server;
 use crate::audit::{Check, Context, Rule, Violations};
 use crate::ids::Offset;
-use crate::image::{MIN_ISR, Resource};
+use crate::image::Resource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::ELR_VERSION;
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};

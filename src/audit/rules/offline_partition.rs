@@ -1,6 +1,6 @@
+use crate::analysis::Candidates;
 use crate::audit::commands::server;
 use crate::audit::{Case, Check, Context, Rule, Violations};
-use crate::image::Candidates;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 

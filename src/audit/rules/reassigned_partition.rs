@@ -1,5 +1,5 @@
+use crate::analysis::Among;
 use crate::audit::{Case, Check, Rule, Standing};
-use crate::image::Among;
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {

@@ -1,5 +1,5 @@
+use crate::analysis::ConfigSource;
 use crate::audit::{Check, Lacks, Rule};
-use crate::image::ConfigSource;
 use crate::problem::{RuleCode, Severity};
 
 /// A kind of its own, and what helps there.

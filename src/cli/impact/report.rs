@@ -1,9 +1,9 @@
 //! The JSON of `whatif`: docs/schema/whatif.json describes it. Partitions are read when they are
 //! written, since a rack may have a million of them.
 
+use crate::analysis::ConfigSource;
 use crate::audit::Audit;
 use crate::diagnosis::PointInTime;
-use crate::image::ConfigSource;
 use crate::impact::{Chances, Harm, Hit, Part, Without};
 use crate::overview::Subject;
 use serde::{Serialize, Serializer};

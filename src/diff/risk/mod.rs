@@ -11,7 +11,8 @@ mod security;
 pub use code::{Danger, RiskCode};
 
 use super::{Action, Difference};
-use crate::image::{Image, MinIsr, State};
+use crate::analysis::MinIsr;
+use crate::image::{Image, State};
 use crate::model::{Id, Value};
 use std::cell::OnceCell;
 use std::collections::HashMap;

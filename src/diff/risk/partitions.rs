@@ -1,8 +1,9 @@
 //! Risks to data: topics and partitions.
 
 use super::{Action, Difference, Found, RiskCode as R, Risks, Value, text_or};
+use crate::analysis::MinIsr;
 use crate::ids::Uuid;
-use crate::image::{Image, MinIsr, Partition, Topic};
+use crate::image::{Image, Partition, Topic};
 use crate::model::Id;
 use crate::text::Thousands;
 use std::collections::BTreeSet;

@@ -1,7 +1,8 @@
 //! Fields of dynamic configs, static configs, configs in force, quotas and producer ids.
 
 use super::{Field, Type as T};
-use crate::image::{Entity, Setting};
+use crate::analysis::Setting;
+use crate::image::Entity;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Config};
 use crate::kafka::secrets;

@@ -1,7 +1,8 @@
 //! Fields of topics and partitions.
 
 use super::{Field, Type as T};
-use crate::image::{BrokerList, ConfigSource, Partition, Resource, Topic};
+use crate::analysis::ConfigSource;
+use crate::image::{BrokerList, Partition, Resource, Topic};
 use crate::kafka::codes::{ConfigResourceType, MirrorState};
 use crate::model::{Derived, Object, Part, Put, Sink, Value};
 use std::borrow::Cow;

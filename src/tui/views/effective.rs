@@ -8,7 +8,8 @@
 //! ```
 
 use super::listing::{Answer, Entry};
-use crate::image::{ConfigSource, EffectiveConfigs, Resource, Setting};
+use crate::analysis::{ConfigSource, EffectiveConfigs, Setting};
+use crate::image::Resource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::secrets::{self, REDACTED};

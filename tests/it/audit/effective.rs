@@ -2,12 +2,14 @@
 
 use crate::made::{broker, cluster, config, state};
 use crate::support::project;
-use kraftlens::image::{ConfigSource as S, EffectiveConfigs, MinIsr, State};
+use kraftlens::analysis::ConfigSource as S;
+use kraftlens::analysis::{EffectiveConfigs, MinIsr};
+use kraftlens::image::State;
 use kraftlens::log::{Log, Options, ServerProperties};
 use std::sync::Arc;
 
 /// Where a config is set and what for, the strongest first.
-fn told(settings: Vec<kraftlens::image::Setting>) -> Vec<(S, Option<String>)> {
+fn told(settings: Vec<kraftlens::analysis::Setting>) -> Vec<(S, Option<String>)> {
     settings.into_iter().map(|s| (s.source, s.value)).collect()
 }
 

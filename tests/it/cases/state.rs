@@ -2,7 +2,7 @@
 
 use super::{Case, has_all, input};
 use crate::cli::{arg, kraftlens};
-use kraftlens::image::{ConfigSource, MinIsr};
+use kraftlens::analysis::{ConfigSource, MinIsr};
 use kraftlens::problem::{Code, Severity};
 use serde_json::{Value, json};
 

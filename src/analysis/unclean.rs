@@ -1,6 +1,7 @@
 //! Whether a controller elects a leader that lacks records when none is left that has them all.
 
-use super::{ConfigSource, Configs, EffectiveConfigs, Image, Resource, Topic};
+use super::{ConfigSource, EffectiveConfigs};
+use crate::image::{Configs, Image, Resource, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels::METADATA_VERSION;
 use std::sync::Arc;

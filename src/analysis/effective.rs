@@ -1,6 +1,6 @@
 //! What a node takes a config for: every place where it may be set, the strongest first.
 
-use super::{Image, Resource};
+use crate::image::{Image, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
 use crate::log::ServerProperties;

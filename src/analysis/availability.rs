@@ -1,6 +1,7 @@
 //! How available partitions are: counts of one pass, and the min.insync.replicas that each is held to.
 
-use super::{ConfigSource, Configs, EffectiveConfigs, Image, Partition, Resource, Topic};
+use super::{ConfigSource, EffectiveConfigs};
+use crate::image::{Configs, Image, Partition, Resource, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use serde::Serialize;
 use std::collections::{BTreeMap, HashMap, HashSet};

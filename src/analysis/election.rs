@@ -1,6 +1,7 @@
 //! Who may lead a partition.
 
-use super::{Among, PartitionView};
+use super::Among;
+use crate::image::PartitionView;
 
 /// The replicas of a partition by whether they may lead it, each list in the order of the replicas.
 // Kafka: PartitionChangeBuilder.electAnyLeader and isValidNewLeader.

@@ -1,6 +1,6 @@
 //! Topic configs with a value at which brokers stop when they start.
 
-use super::{Image, Resource};
+use crate::image::{Image, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::refusal;
 use crate::source::RecordRef;
