@@ -1,9 +1,8 @@
-//! What keys of the browser cost over 2,000,000 partitions, the answer on the screen included. What was
-//! promised: the first frame within 50 ms of the state being there, a filter over all within 100 ms.
+//! What keys of the browser cost over 2,000,000 partitions, drawing included. Goals: a key within 16 ms, a filter over all
+//! rows within 100 ms.
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot go on has failed")]
 
-use criterion::{Criterion, criterion_group, criterion_main};
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::image::Timeline;
 use kraftlens::log::Options;
@@ -13,6 +12,7 @@ use kraftlens::tree::{Node, Secrets, TopicsBy, Tree};
 use kraftlens::tui::Rehearsal;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Instant;
 
 #[path = "../tests/large/mod.rs"]
 mod large;
@@ -39,21 +39,26 @@ fn write_log(folder: &Path) {
     std::fs::write(folder.join(segment_name(Offset(BASE))), log).unwrap();
 }
 
-fn browsing(c: &mut Criterion) {
+/// Prints the median of eleven runs.
+fn measure<T>(name: &str, mut run: impl FnMut() -> T) {
+    let mut times = [(); 11].map(|()| {
+        let began = Instant::now();
+        std::hint::black_box(run());
+        began.elapsed()
+    });
+    times.sort();
+    println!("{name:60} {:8.1} ms", times[5].as_secs_f64() * 1000.0);
+}
+
+fn main() {
     let folder = tempfile::tempdir().unwrap();
     large::checkpoint(folder.path(), TOPICS, PARTITIONS);
     write_log(folder.path());
     let (timeline, stop) = Timeline::open(folder.path(), Options::default(), &()).unwrap();
     let state = Arc::new(stop.state.clone());
     let tree = Tree::new(&state, Secrets::Masked);
-    c.bench_function("complete a topic at the prompt", |b| {
-        b.iter(|| tree.matching(&Node::TopicsBy(TopicsBy::Name), "team-07", 1000));
-    });
-    let mut group = c.benchmark_group("browsing");
-    group.sample_size(10);
-    group.bench_function("first frame", |b| {
-        b.iter(|| Rehearsal::new(Arc::clone(&state)).press(""));
-    });
+    measure("complete a topic at the prompt", || tree.matching(&Node::TopicsBy(TopicsBy::Name), "team-07", 1000));
+    measure("first frame", || Rehearsal::new(Arc::clone(&state)).press(""));
     let mut browser = Rehearsal::through_time(timeline, stop);
     browser.press(":partitions<Enter>");
     for filter in [
@@ -64,31 +69,22 @@ fn browsing(c: &mut Criterion) {
         "topic ~ *99 and 5 in replicas",
         "5 in replicas",
     ] {
-        // All letters but the last are typed before: one answer is measured.
+        // All letters but the last are typed before: it is typed and taken back.
         let (typed, last) = filter.split_at(filter.len() - 1);
         browser.press(&format!("/{typed}"));
-        group.bench_function(format!("filter: {filter}"), |b| {
-            b.iter(|| browser.press(&format!("{last}<BS>")));
-        });
+        measure(&format!("two filters: {filter}"), || browser.press(&format!("{last}<BS>")));
         browser.press("<Esc>");
     }
     for (name, there, back) in [
+        ("down and up", "j", "k"),
         ("sort by leader", "sjj<Enter>", "s<Enter>"),
         ("the records of the log", "7", ":partitions<Enter>"),
         ("a step back and on", "K", "J"),
     ] {
-        group.bench_function(name, |b| {
-            b.iter(|| {
-                browser.press(there);
-                browser.press(back)
-            });
+        measure(name, || {
+            browser.press(there);
+            browser.press(back)
         });
     }
-    group.bench_function("find", |b| {
-        b.iter(|| browser.press(":topic099<Esc>"));
-    });
-    group.finish();
+    measure("find", || browser.press(":topic099<Esc>"));
 }
-
-criterion_group!(benches, browsing);
-criterion_main!(benches);

@@ -298,14 +298,8 @@ fn gzip_of(bytes: &[u8]) -> Vec<u8> {
 }
 
 fn zip_of(folder: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
-    let mut zip = zip::ZipWriter::new(io::Cursor::new(Vec::new()));
-    for (n, (name, bytes)) in files.iter().take(4).enumerate() {
-        let method = [zip::CompressionMethod::Deflated, zip::CompressionMethod::Stored][n % 2];
-        let options = zip::write::SimpleFileOptions::default().compression_method(method);
-        zip.start_file(format!("{folder}/{name}"), options).expect("memory takes all");
-        zip.write_all(bytes).expect("memory takes all");
-    }
-    zip.finish().expect("memory takes all").into_inner()
+    let named = files.iter().take(4).map(|(name, bytes)| (format!("{folder}/{name}"), bytes.to_vec()));
+    crate::zip::zip(named, folder.len().is_multiple_of(2))
 }
 
 /// A state is read, then each run of bytes is a walk through keys.

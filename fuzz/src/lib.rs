@@ -3,3 +3,4 @@
 
 pub mod corpus;
 pub mod targets;
+mod zip;

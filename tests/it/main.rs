@@ -62,3 +62,5 @@ mod trust;
 mod verify;
 #[cfg(feature = "cli")]
 mod words;
+#[path = "../../fuzz/src/zip.rs"]
+mod zip;

@@ -1,18 +1,17 @@
 //! The `records` command.
 
 use crate::support::{Golden, files, project, samples};
-use assert_cmd::Command;
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::log::writer::{BatchWriter, CheckpointWriter, segment_name};
 use kraftlens::record::record;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 
 /// Runs `records` in a folder: standard output, standard error, exit status.
 fn records(folder: &Path, args: &[&str]) -> (String, String, i32) {
-    let output = Command::cargo_bin("kraftlens")
-        .unwrap()
+    let output = Command::new(env!("CARGO_BIN_EXE_kraftlens"))
         .env_clear()
         .current_dir(folder)
         .arg("records")

@@ -4,10 +4,7 @@ use super::{arg, kraftlens};
 use crate::support::{samples, walk};
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use zip::CompressionMethod;
-use zip::write::SimpleFileOptions;
 
 /// The directory and its archives have names of one length, so that columns stay where they are.
 const FOLDER: &str = "copy.dir";
@@ -19,15 +16,9 @@ pub(super) fn tar_of(folder: &Path, out: impl std::io::Write) {
     tar.finish().unwrap();
 }
 
-fn zip_of(folder: &Path, path: &Path, method: CompressionMethod) {
-    let mut zip = zip::ZipWriter::new(std::fs::File::create(path).unwrap());
-    for file in walk(folder) {
-        let name = file.strip_prefix(folder).unwrap().to_str().unwrap();
-        let options = SimpleFileOptions::default().compression_method(method);
-        zip.start_file(name, options).unwrap();
-        zip.write_all(&std::fs::read(&file).unwrap()).unwrap();
-    }
-    zip.finish().unwrap();
+fn zip_of(folder: &Path, path: &Path, deflate: bool) {
+    let named = |file: &Path| (file.strip_prefix(folder).unwrap().display().to_string(), std::fs::read(file).unwrap());
+    std::fs::write(path, crate::zip::zip(walk(folder).iter().map(|file| named(file)), deflate)).unwrap();
 }
 
 /// Copies a directory and makes an archive of each form of it.
@@ -42,8 +33,8 @@ fn pack(sample: &Path, into: &Path) {
     tar_of(&folder, create("copy.tar"));
     let gzip = GzEncoder::new(create("copy.tgz"), Compression::default());
     tar_of(&folder, gzip);
-    zip_of(&folder, &into.join("copy.zip"), CompressionMethod::Deflated);
-    zip_of(&folder, &into.join("kept.zip"), CompressionMethod::Stored);
+    zip_of(&folder, &into.join("copy.zip"), true);
+    zip_of(&folder, &into.join("kept.zip"), false);
 }
 
 /// What a command says on both streams, and its status, with the directory's name for the archive's.

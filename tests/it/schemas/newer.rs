@@ -6,7 +6,6 @@ use crate::made;
 use kraftlens::ids::Uuid;
 use kraftlens::schema::Schemas;
 use std::fs;
-use std::io::Write as _;
 use std::path::Path;
 
 /// A change of partition 0 of topic 9, of a version that no release has: the leader is broker 2.
@@ -26,15 +25,9 @@ fn next_but_one() -> Vec<(String, String)> {
 
 /// A jar as Kafka's build makes it, with classes beside the schemas.
 fn jar(path: &Path) {
-    let mut jar = zip::ZipWriter::new(fs::File::create(path).unwrap());
-    let options = zip::write::SimpleFileOptions::default();
-    jar.start_file("org/apache/kafka/metadata/Replicas.class", options).unwrap();
-    jar.write_all(b"\xca\xfe\xba\xbe").unwrap();
-    for (name, text) in next_but_one() {
-        jar.start_file(format!("common/metadata/{name}"), options).unwrap();
-        jar.write_all(text.as_bytes()).unwrap();
-    }
-    jar.finish().unwrap();
+    let class = ("org/apache/kafka/metadata/Replicas.class".to_owned(), b"\xca\xfe\xba\xbe".to_vec());
+    let schemas = next_but_one().into_iter().map(|(name, text)| (format!("common/metadata/{name}"), text.into_bytes()));
+    fs::write(path, crate::zip::zip([class].into_iter().chain(schemas), true)).unwrap();
 }
 
 #[test]
