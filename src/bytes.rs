@@ -61,13 +61,13 @@ impl fmt::Display for Malformed {
                 write!(f, "{} wanted, {left} left", counted(wanted, "byte", "bytes"))
             }
             Fault::LongVarint => f.write_str("varint longer than its type"),
-            Fault::BigVarint(n) => write!(f, "varint {n} beyond its range"),
-            Fault::BadLength(n) => write!(f, "length {n} is not possible"),
-            Fault::Null => f.write_str("null where none may be"),
-            Fault::LongString(n) => write!(f, "string of {n} bytes, and 32767 is the limit"),
+            Fault::BigVarint(n) => write!(f, "varint {n} is out of range"),
+            Fault::BadLength(n) => write!(f, "invalid length {n}"),
+            Fault::Null => f.write_str("null in a non-nullable field"),
+            Fault::LongString(n) => write!(f, "string of {n} bytes exceeds the limit of 32767"),
             Fault::TagSize { tag, size, used } => {
                 let size = counted(size, "byte", "bytes");
-                write!(f, "tagged field {tag} announces {size} and takes {used}")
+                write!(f, "tagged field {tag} declares {size} but uses {used}")
             }
             Fault::TagNotInVersion(tag) => {
                 write!(f, "tagged field {tag} does not exist in this record version")

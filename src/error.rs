@@ -187,7 +187,7 @@ impl fmt::Display for Error {
             }
             ErrorKind::Undecided { why, .. } => write!(f, "{why}; choose one"),
             ErrorKind::Schema(what) => write!(f, "record schema: {what}"),
-            ErrorKind::NoSuchNode(path) => write!(f, "no such node: {path}"),
+            ErrorKind::NoSuchNode(path) => write!(f, "no such entry: {path}"),
             ErrorKind::Usage(what) | ErrorKind::OutOfReach(what) => f.write_str(what),
             ErrorKind::Replaced => f.write_str("the log changed after it was read"),
             ErrorKind::Unsteady => f.write_str("the directory keeps changing while it is read: copy it first"),

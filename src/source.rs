@@ -200,7 +200,7 @@ fn read_or_map(path: &Path, opening: Opening) -> std::io::Result<Bytes> {
         return Err(std::io::ErrorKind::IsADirectory.into());
     }
     if is_device(&metadata) {
-        let what = "a device, which has no end to be read to";
+        let what = "a device, not a regular file";
         return Err(std::io::Error::new(std::io::ErrorKind::InvalidInput, what));
     }
     let length = metadata.len();

@@ -34,7 +34,7 @@ pub struct NotABaseline(String);
 
 impl fmt::Display for NotABaseline {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "not a baseline of an audit: {}", self.0)
+        write!(f, "not an audit baseline: {}", self.0)
     }
 }
 

@@ -112,7 +112,7 @@ impl Start {
             log.cluster().controllers().keys().copied().filter(|id| !known.contains_key(id)).collect();
         let what = match (lost, added, broker, controllers.as_slice()) {
             (Some(topic), ..) => format!("lacks topic {} ({}), which the log has", topic.name(), topic.id()),
-            (_, Some(topic), ..) => format!("has topic {} ({}), which the log has not", topic.name(), topic.id()),
+            (_, Some(topic), ..) => format!("has topic {} ({}), which the log does not have", topic.name(), topic.id()),
             (.., Some(broker), _) => format!("lacks broker {broker}, which the log has"),
             (.., [one]) => format!("lacks controller {one}, which the log has"),
             (.., all @ [_, ..]) => format!("lacks controllers {}, which the log has", listed(all)),
@@ -124,7 +124,7 @@ impl Start {
         let problem = Problem::new(Code::SnapshotDiffers, place, format!("{name} {what}"));
         if lost.or(added).is_some() || broker.is_some() {
             let problem = problem.kafka(match lost.or(added) {
-                Some(_) => "starts from the snapshot, and moves the partitions of topics that it lacks out of the way",
+                Some(_) => "starts from the snapshot, and treats the partitions of missing topics as strays",
                 None => "starts from the snapshot: brokers that it lacks have to register again",
             });
             let problem = problem.step(match added.is_none() {

@@ -374,13 +374,13 @@ fn judge(
 fn doubt(problem: &mut Problem, missing: &Problem) {
     let why = match missing.code {
         Code::HistoryMissing | Code::StateBeforeUnknown => {
-            "what is absent may be older than the log, whose beginning is missing"
+            "the missing object may predate the log, whose beginning is lost"
         }
-        _ => "what is absent may be in records that cannot be read",
+        _ => "the missing object may be in unreadable records",
     };
     problem.severity = Severity::Info;
     problem.because = Some((missing.place.clone(), why.to_owned()));
-    let what = "Look at a copy that is whole before anything is done about it.".to_owned();
+    let what = "Check a complete copy before you act on this.".to_owned();
     problem.steps = vec![Step { when: None, what }];
 }
 

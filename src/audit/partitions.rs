@@ -129,7 +129,7 @@ impl<'a> Case<'a> {
         let of_topic = (source == ConfigSource::Topic).then_some(min);
         match self.context.min_isr.resolve(of_topic, -1) {
             (other, source) if other != min => {
-                format!("{words}; the controller wants {other}, by {}", source.words())
+                format!("{words}; the controller uses {other}, from {}", source.words())
             }
             _ => words,
         }
@@ -236,7 +236,7 @@ impl<'a> Placement<'a> {
     /// What it is to partitions, in words.
     pub fn words(&self) -> String {
         let Some((topic, id)) = self.first else {
-            return "no partition names it".to_owned();
+            return "it has no replicas".to_owned();
         };
         let count = |count: u64, what: &str| (count > 0).then(|| format!("{} {what}", Thousands(count)));
         let replicas = match self.replicas {

@@ -377,8 +377,7 @@ pub(crate) fn moment(text: &str) -> std::result::Result<Moment, String> {
     }
     match parse_time(text) {
         Ok(time) => Ok(Moment::Time(time)),
-        Err(_) => Err("neither an offset nor a time such as 2026-01-01T14:00:00Z, 2026-01-01 or, beside one log, \
-             yesterday, -2h or last-healthy"
+        Err(_) => Err("expected an offset, a time (2026-01-01T14:00:00Z, 2026-01-01, yesterday, -2h) or last-healthy"
             .to_owned()),
     }
 }
@@ -396,9 +395,9 @@ fn size(text: &str) -> std::result::Result<u64, String> {
     };
     let count: u64 = digits.parse().map_err(|_| "a size is a whole number, then K, M or G, as in 64M".to_owned())?;
     match count.checked_mul(factor) {
-        Some(0) => Err("a size of 0 leaves no room for any record".to_owned()),
+        Some(0) => Err("the size must be greater than 0".to_owned()),
         Some(bytes) => Ok(bytes),
-        None => Err("the size is beyond what 64 bits count".to_owned()),
+        None => Err("the size is too large".to_owned()),
     }
 }
 

@@ -93,12 +93,12 @@ pub(crate) fn run(args: &CompareArgs, common: &Common, console: &mut Console<'_>
     let unread: Vec<Unread> = unread.iter().map(Unread::of).chain(not_searched).collect();
     if found.len() < 2 {
         if !unread.is_empty() {
-            let words = "fewer than two copies could be read, and comparing takes two";
+            let words = "fewer than two copies could be read, so there is nothing to compare";
             writeln!(console.err, "kraftlens: {words}")?;
             return Ok(outcome);
         }
-        let words = if args.paths.len() > 1 { "all these paths lead to one copy" } else { "there is one copy here" };
-        return Err(usage(format!("{words}, and comparing takes two")));
+        let words = if args.paths.len() > 1 { "all these paths point to the same copy" } else { "there is only one copy here" };
+        return Err(usage(format!("{words}; compare needs at least two")));
     }
     let (paths, states): (Vec<String>, Vec<State>) = found.into_values().unzip();
     let report = Comparison::of(&paths, &states, &common.options(), common.reveal, !unread.is_empty());

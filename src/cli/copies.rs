@@ -33,7 +33,7 @@ pub(crate) fn each(
             };
             if folders.len() > MOST {
                 common.note(format!(
-                    "{}: the first {MOST} of {} metadata directories are read; name a directory below for others",
+                    "{}: read only the first {MOST} of {} metadata directories; give a subdirectory to see the others",
                     path.display(),
                     folders.len()
                 ));

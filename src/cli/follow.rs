@@ -21,7 +21,7 @@ impl Following {
     /// Opens a log, of which nothing is read yet.
     pub(crate) fn open(path: &Path, common: &Common, base: Base) -> Result<Self, Failure> {
         if common.as_kafka {
-            let words = "--as-kafka asks what a start would leave, and a node that writes has started";
+            let words = "--as-kafka simulates a restart and cannot be used with --follow";
             return Err(usage(words));
         }
         let options = Options { base, ..common.options() };
@@ -56,10 +56,10 @@ impl Following {
 pub(crate) fn cut_words(parted: &Diverged) -> String {
     let at = parted.at;
     match parted.begins {
-        None => format!("the node cut its log at offset {at}: what was shown from there on no longer counts"),
+        None => format!("the node truncated its log at offset {at}: ignore the records shown from there on"),
         Some(begins) => format!(
-            "the node has another log in place of this one, as after it fetched a snapshot: offsets {at} \
-             to {} are in that alone",
+            "the node replaced its log, probably after fetching a snapshot: offsets {at} to {} are only in the \
+             snapshot",
             begins.plus(-1)
         ),
     }

@@ -42,7 +42,7 @@ pub(crate) fn server_properties(path: &Path) -> Result<ServerProperties> {
     if properties.keys().any(is_kafkas) {
         return Ok(properties);
     }
-    let words = "no config of a Kafka node is in it; a server.properties is wanted";
+    let words = "it has no Kafka node configs; expected a server.properties";
     let error = std::io::Error::new(std::io::ErrorKind::InvalidData, words);
     Err(Error::io(error, path))
 }

@@ -82,7 +82,7 @@ fn page(growth: &GrowthReport) -> Page {
             Some(bytes) => {
                 format!("The log grows by {:#} a day, or {} records.", ByteSize(bytes), Thousands(pace as u64))
             }
-            None => "The log covers less than a minute, which says nothing about a day.".to_owned(),
+            None => "The log covers less than a minute, too little to estimate daily growth.".to_owned(),
         },
         Tone::Heading,
     );
@@ -125,7 +125,7 @@ fn page(growth: &GrowthReport) -> Page {
 
 fn flaps(node: &FlappingReport) -> Vec<Row> {
     let pace = node.per_minute.map(|n| format!(", {n:.1} times a minute"));
-    let turns = if node.returns > 0 { "; several processes have this id, and take turns" } else { "" };
+    let turns = if node.returns > 0 { "; several processes use this id" } else { "" };
     let words = format!(
         "{} {} registered {} more times{}, until {}{turns}",
         node.role,

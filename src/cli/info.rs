@@ -110,7 +110,7 @@ pub(crate) fn run(args: &InfoArgs, common: &Common, console: &mut Console<'_>) -
         None => copies::each(&args.path, common, &mut take)?,
     };
     if let Some(more) = unread.len().checked_sub(MOST).filter(|more| *more > 0) {
-        writeln!(console.err, "kraftlens: {more} more directories do not open")?;
+        writeln!(console.err, "kraftlens: {more} more directories could not be opened")?;
     }
     let is_partial = !unread.is_empty();
     unread.extend(closed.iter().map(|folder| Unread::closed(folder)));

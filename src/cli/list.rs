@@ -151,14 +151,15 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
         }
         Kind::Problem => {
             let command = common.hint(&["audit", &args.path.to_string_lossy()]);
-            format!("nothing is wrong with the files; `{command}` judges the cluster")
+            format!("nothing is wrong with the files; `{command}` checks the cluster")
         }
         Kind::Topic | Kind::Partition if is_down && asks_offline => {
-            "all brokers are down here, as after a shutdown, and every partition with them; --at shows an earlier state"
+            "all brokers are down, as after a shutdown, so every partition is offline; --at last-healthy shows an \
+             earlier state"
                 .to_owned()
         }
         Kind::Acl if rows == 0 && !args.filters.is_empty() => {
-            "ACLs for a prefix or for * may apply as well: `kraftlens list acl:topic:NAME` has all for a topic"
+            "prefixed and wildcard ACLs may apply too: `kraftlens list acl:topic:NAME` shows all ACLs for a topic"
                 .to_owned()
         }
         _ => return Ok(Outcome::of(state.problems())),
@@ -177,7 +178,7 @@ fn who_may(acls: &Acls<'_>, resource: AclResourceType, name: &str) -> Answered {
     };
     let row = |(label, operation): &(&str, AclOperation)| {
         let who = acls.who_may(*operation, resource, name);
-        Line::new(*label, if who.is_empty() { "nobody by an ACL".to_owned() } else { who.join(", ") })
+        Line::new(*label, if who.is_empty() { "no ACL allows it".to_owned() } else { who.join(", ") })
     };
     page.line("", None);
     page.rows(operations.iter().map(row).collect());
@@ -322,7 +323,7 @@ fn tell_of_more_problems(problems: &crate::problem::Problems, console: &mut Cons
     let more = all.saturating_sub(problems.kept().len() as u64);
     if more > 0 {
         let more = Thousands(more);
-        let _ = writeln!(console.err, "kraftlens: {more} more problems of the same codes are counted and not kept");
+        let _ = writeln!(console.err, "kraftlens: {more} more problems with the same codes are not listed");
     }
 }
 
@@ -347,7 +348,7 @@ fn help(args: &ListArgs, console: &mut Console<'_>) -> Answer {
         }
     };
     sheet.print(fields.len(), &write, console)?;
-    let usual = console.paint.text(Tone::Quiet, "* printed as text without --columns");
+    let usual = console.paint.text(Tone::Quiet, "* shown by default in text output");
     writeln!(console.out, "\n{usual}")?;
     Ok(Outcome::default())
 }

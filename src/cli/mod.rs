@@ -317,7 +317,7 @@ fn prompt_command() -> clap::Command {
 fn answer(command: Option<Command>, path: Option<PathBuf>, common: &Common, console: &mut Console<'_>) -> Answer {
     match (command, path) {
         (Some(_), Some(path)) => {
-            Err(outcome::usage(format!("PATH goes after the command, and {} is before it", path.display())))
+            Err(outcome::usage(format!("PATH goes after the command, but {} comes before it", path.display())))
         }
         (Some(Command::Info(args)), None) => info::run(&args, common, console),
         (Some(Command::Ls(args)), None) => ls::run(&args, common, console),

@@ -171,7 +171,7 @@ pub(crate) fn complain_of_no_folder(path: &str, console: &mut Console<'_>) {
 
 /// Says that Kafka's shell has no such node.
 pub(crate) fn complain_of_no_kafka_text(path: &str, console: &mut Console<'_>) {
-    let what = format!("{path} is not in Kafka's tree and has no text of Kafka's");
+    let what = format!("{path} is not in Kafka's tree, so it cannot be printed in Kafka's format");
     complain(&Error::new(ErrorKind::Usage(what), Place::default()), console.err);
 }
 

@@ -179,8 +179,7 @@ pub(crate) fn complain(error: &Error, err: &mut dyn Write) {
         ErrorKind::NoMetadata => {
             let _ = writeln!(
                 err,
-                "hint: a metadata directory is named __cluster_metadata-0 and is in the directory that the node's \
-                 metadata.log.dir names, or else the first of its log.dirs"
+                "hint: look for __cluster_metadata-0 in the node's metadata.log.dir, or in the first of its log.dirs"
             );
         }
         ErrorKind::Schema(_) => {
@@ -220,7 +219,7 @@ fn closing(outcome: &Outcome, common: &Common, is_terminal: bool, err: &mut dyn 
     let mut nowhere = io::sink();
     let (errors, any) = tell(&outcome.problems, if is_read { &mut nowhere } else { err });
     if common.strict && any {
-        let _ = writeln!(err, "kraftlens: --strict: not everything was understood");
+        let _ = writeln!(err, "kraftlens: --strict: found damaged or unknown data");
         return CANNOT;
     }
     let errors = if outcome.is_judged { 0 } else { errors };
@@ -228,7 +227,7 @@ fn closing(outcome: &Outcome, common: &Common, is_terminal: bool, err: &mut dyn 
         (true, _) => CANNOT,
         (false, 0) if !outcome.negative => ANSWERED,
         (false, _) if outcome.damage_is_trouble && !outcome.negative => {
-            let _ = writeln!(err, "kraftlens: nothing differs in what could be read; damage may hide what does");
+            let _ = writeln!(err, "kraftlens: no differences found, but some data is unreadable");
             CANNOT
         }
         (false, _) => FOUND,

@@ -3,8 +3,7 @@
 //! terminal as the browser had it.
 
 #[cfg(unix)]
-const CUT: &[u8] = b"kraftlens: an input was cut while it was being read\n\
-hint: try again with --no-mmap, or on a copy\n";
+const CUT: &[u8] = b"kraftlens: a file was truncated while it was being read\nhint: try again with --no-mmap, or on a copy\n";
 
 #[cfg(all(unix, feature = "tui"))]
 const ABORTED: &[u8] = b"kraftlens: killed, probably because memory ran out\n";

@@ -15,19 +15,19 @@ pub(crate) fn complain_of_missing(tree: &Tree<'_>, path: &str, err: &mut dyn Wri
             [one] => writeln!(err, "hint: did you mean {}", tree.path(one)),
             all => {
                 let (count, pattern) = (all.len(), shell_word(&pattern));
-                writeln!(err, "hint: {count} names hold it: {pattern}")
+                writeln!(err, "hint: {count} names contain it: {pattern}")
             }
         };
         return;
     }
     if let Some(topic) = path.strip_prefix("/image/topics/byName/") {
         let topic = shell_word(topic.split('/').next().unwrap_or(topic));
-        let _ = writeln!(err, "hint: `kraftlens history PATH {topic}` shows whether it was there before");
+        let _ = writeln!(err, "hint: `kraftlens history PATH {topic}` shows whether it existed earlier");
     }
     let _ = match nearest(tree, path) {
         // A path of the tree is safe to print as it is, and escaped it would not lead back.
         Some(near) => writeln!(err, "hint: did you mean {near}"),
-        None => writeln!(err, "hint: `kraftlens ls PATH /` shows where the tree begins"),
+        None => writeln!(err, "hint: `kraftlens ls PATH /` lists the top of the tree"),
     };
 }
 

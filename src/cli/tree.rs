@@ -64,7 +64,7 @@ pub(crate) fn run(args: &TreeArgs, common: &Common, console: &mut Console<'_>) -
         return shell::batch(&args.path, "tree", &args.nodes, common, console);
     }
     if args.format == TreeFormat::KafkaJsonl && !args.nodes.is_empty() {
-        return Err(usage("--format kafka-jsonl shows all of Kafka's tree and takes no NODE"));
+        return Err(usage("--format kafka-jsonl shows all of Kafka's tree and takes no ENTRY"));
     }
     nodes::answer(&args.path, common, |here| show(args, here, console))
 }

@@ -90,7 +90,7 @@ pub(super) fn read(
     let mut proofs = Vec::new();
     if difference.left.1 == difference.right.1 {
         proofs.push(format!(
-            "both records at offset {at} are of epoch {}, and an epoch has one leader",
+            "both records at offset {at} have epoch {}, but an epoch has only one leader",
             difference.left.1
         ));
     }
@@ -100,8 +100,7 @@ pub(super) fn read(
         && apart(one, other)
     {
         proofs.push(format!(
-            "leader {} of epoch {} was granted by {} only, leader {} of epoch {} by {} only: no node voted \
-             for both",
+            "leader {} of epoch {} was elected by {} only, leader {} of epoch {} by {} only: no node voted for both",
             one.leader,
             one.epoch,
             list(&one.granting),
@@ -121,8 +120,7 @@ pub(super) fn read(
     let usurped = few.next().filter(|_| few.next().is_none());
     if let Some((_, leader, voters)) = usurped {
         proofs.push(format!(
-            "leader {} of epoch {} was granted by {} only, of the voters {} that both had before: no majority \
-             chose it",
+            "leader {} of epoch {} got votes only from {}, which is not a majority of the earlier voters {}",
             leader.leader,
             leader.epoch,
             list(&leader.granting),
@@ -135,13 +133,13 @@ pub(super) fn read(
     };
     if let Some(end) = taken(right_side) {
         let sides = match taken(left_side) {
-            Some(_) => "both sides have snapshots behind it".to_owned(),
+            Some(_) => "both sides have later snapshots".to_owned(),
             None => format!(
-                "a snapshot up to offset {} holds records that the side of the later epoch does not have",
+                "a snapshot up to offset {} holds records that the side with the later epoch does not have",
                 end.plus(-1)
             ),
         };
-        proofs.push(format!("only what is committed gets into a snapshot, and {sides}"));
+        proofs.push(format!("snapshots contain only committed records, and {sides}"));
     }
     let reading = if proofs.is_empty() { Reading::UncommittedTail { copy: right } } else { Reading::SplitBrain };
     let mut reasons = proofs;
@@ -154,8 +152,8 @@ pub(super) fn read(
     }
     if reading != Reading::SplitBrain {
         reasons.push(format!(
-            "nothing proves that offsets {at} to {} of epoch {} were committed there; the other side goes on \
-             in epoch {}",
+            "nothing proves that offsets {at} to {} of epoch {} were committed there; the other side continues in \
+             epoch {}",
             r.end.plus(-1),
             difference.right.1,
             difference.left.1

@@ -542,19 +542,19 @@ fn best(histories: &[History], forks: &[Fork], copies: &[Copy<'_>]) -> Option<Be
         Some((epoch, _)) if epoch < own.epoch => format!("its epoch is later ({} against {epoch})", own.epoch),
         end => {
             let more = own.end.0.saturating_sub(end.map_or(0, |(_, end)| end.0));
-            format!("it goes on for {} more", counted(more, "offset", "offsets"))
+            format!("it has {} more", counted(more, "offset", "offsets"))
         }
     });
     let mut reasons = Vec::new();
     let last = own.end.plus(-1);
     if copy == furthest {
-        reasons.push(format!("goes to offset {last} of epoch {}", own.epoch));
+        reasons.push(format!("reaches offset {last} of epoch {}", own.epoch));
     } else {
         let ahead = one(furthest)?.end.0.saturating_sub(own.end.0);
         reasons.push(match ahead {
-            0 => format!("goes to offset {last} of epoch {}, and has fewer problems than the others", own.epoch),
+            0 => format!("reaches offset {last} of epoch {}, and has fewer problems than the others", own.epoch),
             _ => format!(
-                "reads without damage to offset {last} of epoch {}; the copy that goes {ahead} offsets further is damaged",
+                "is intact up to offset {last} of epoch {}; the copy that goes {ahead} offsets further is damaged",
                 own.epoch
             ),
         });
@@ -562,9 +562,9 @@ fn best(histories: &[History], forks: &[Fork], copies: &[Copy<'_>]) -> Option<Be
     reasons.extend(why.clone());
     match own.start {
         Some(start) => reasons.push(format!("its log reaches back to offset {start}")),
-        None => reasons.push("it has a snapshot and no log".into()),
+        None => reasons.push("it has a snapshot but no log".into()),
     }
-    reasons.push(if own.errors == 0 { "no damage" } else { "damaged, as all others of its history are" }.into());
+    reasons.push(if own.errors == 0 { "no damage" } else { "damaged, like all other copies of this log" }.into());
     Some(Best { copy, equals, is_tie, why, reasons })
 }
 

@@ -36,15 +36,15 @@ fn of_damage(problems: &mut [Problem], folder: &Path, (is_voter, is_alone): (boo
             let is_cut = problem.kafka.as_ref().is_some_and(|kafka| kafka.starts_with("cuts"));
             if is_cut && !is_voter {
                 problem.severity = Severity::Warning;
-                problem.kafka = Some("cuts the log there, and copies the rest from the leader again".to_owned());
+                problem.kafka = Some("truncates the log there, and copies the rest from the leader again".to_owned());
             }
             if problem.steps.is_empty() && is_cut {
-                let what = format!("save a copy of {folder} before the node starts: what Kafka cuts is lost");
+                let what = format!("save a copy of {folder} before the node starts: whatever Kafka truncates is lost");
                 problem.steps.push(Step { when: Some(Step::ALONE), what });
             }
             let at = problem.steps.iter().take_while(|step| step.when.is_none()).count();
             let what = match is_cut && !is_voter {
-                true => "start this node: it copies from the leader what Kafka cuts".to_owned(),
+                true => "start this node: it fetches the truncated records from the leader".to_owned(),
                 false => format!(
                     "move {folder} out of the log directory, then start this node: it copies the log from the leader"
                 ),

@@ -73,7 +73,7 @@ impl Diagnosis {
         let situation = self.situation.words();
         match self.problems.first() {
             None if self.is_unknown => {
-                format!("{situation} How it was before is unknown: these files do not reach back.")
+                format!("{situation} These files do not show the state before that.")
             }
             None if !self.is_complete || matches!(self.situation, Situation::NeverStarted) => situation,
             None => format!("{situation} Nothing is wrong."),
@@ -132,7 +132,7 @@ fn loads_part(all: &mut [Problem], audit: &Audit) {
     };
     let place = all.get(part).map(|part| part.place.clone());
     for problem in all.iter_mut().filter(|problem| problem.code == Code::StateBeforeUnknown) {
-        problem.because = place.clone().map(|place| (place, "the snapshot that has them is not whole".to_owned()));
+        problem.because = place.clone().map(|place| (place, "the snapshot that has them is incomplete".to_owned()));
     }
     let used = audit.state.image().log().checkpoint().and_then(|file| file.path().file_name());
     if let (Some(part), Some((loaded, topics)), Some(used)) = (all.get_mut(part), audit.loads, used) {

@@ -101,14 +101,14 @@ impl Situation {
                 format!("This is the state {} (up to offset {}).", on(last.time), last.offset)
             }
             Self::Stopped { since, controllers_until: Some(last), .. } => format!(
-                "All brokers were stopped {}, and the controllers ran on until {}.",
+                "All brokers were stopped {}, and the controllers kept running until {}.",
                 on(since.time),
                 Utc(last.time)
             ),
             Self::Stopped { since, in_order: true, .. } => format!("Shut down cleanly {}.", on(since.time)),
             Self::Stopped { since, in_order: false, .. } => format!("Stopped {}.", on(since.time)),
             Self::Starting { since } => {
-                format!("The brokers registered {} and did not serve clients yet.", on(since.time))
+                format!("The brokers registered {} but were not serving clients yet.", on(since.time))
             }
             Self::Running { last, brokers: 0, goes_on: false } => format!("The log ends {}.", on(last.time)),
             Self::Running { last, brokers: 0, goes_on: true } => format!("No broker was up {}.", on(last.time)),

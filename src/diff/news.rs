@@ -228,7 +228,7 @@ impl<'a> Digest<'a> {
                 of(partitions(self.before, former)),
                 Thousands(partitions(self.after, id) as u64)
             ),
-            Action::Changed if difference.former.is_some() => "the name leads to another topic now".to_owned(),
+            Action::Changed if difference.former.is_some() => "the name now belongs to a different topic".to_owned(),
             Action::Changed | Action::Renumbered => changed_fields(difference, self.reveal),
         };
         if is_told {
@@ -429,7 +429,7 @@ fn told(difference: &Difference, before: &Image, after: &Image, reveal: bool) ->
         Id::Voter(_) => match action {
             Action::Added => (name, "added to the quorum".to_owned()),
             Action::Removed => (name, "removed from the quorum".to_owned()),
-            _ if field("directoryId").is_some() => (name, "has another metadata directory".to_owned()),
+            _ if field("directoryId").is_some() => (name, "has a different metadata directory".to_owned()),
             _ => (name, of_node(difference, reveal).join(", ")),
         },
         Id::Config(resource, key) => {
@@ -449,7 +449,7 @@ fn told(difference: &Difference, before: &Image, after: &Image, reveal: bool) ->
             (broker.to_string(), format!("in its configuration file: {}", setting(key, sides("value"))))
         }
         Id::Quota(entity, key) => (String::new(), format!("{}: {}", entity_name(entity), setting(key, sides("value")))),
-        Id::ProducerIds => (String::new(), format!("given out up to {}", text("nextProducerId"))),
+        Id::ProducerIds => (String::new(), format!("allocated up to {}", text("nextProducerId"))),
         Id::Acl(_) => {
             let may = if text("permissionType") == "DENY" { "may not" } else { "may" };
             let name = match &*text("patternType") {
@@ -468,7 +468,7 @@ fn told(difference: &Difference, before: &Image, after: &Image, reveal: bool) ->
             let what = match action {
                 Action::Added => "can log in with",
                 Action::Removed => "can no longer log in with",
-                _ => "has another password for",
+                _ => "has a new password for",
             };
             (user.to_string(), format!("{what} {mechanism}"))
         }
@@ -505,7 +505,7 @@ fn setting(key: &str, (old, new): (Option<String>, Option<String>)) -> String {
         None => value,
     };
     match (old.map(whole).map(value), new.map(whole).map(value)) {
-        (Some(old), Some(new)) if old == new => format!("{key} has another value"),
+        (Some(old), Some(new)) if old == new => format!("{key} changed"),
         (Some(old), Some(new)) => format!("{key} {old} -> {new}"),
         (Some(old), None) => format!("{key} no longer set; it was {old}"),
         (None, new) => format!("{key}={}", new.unwrap_or_default()),
@@ -552,7 +552,7 @@ fn of_node(difference: &Difference, reveal: bool) -> Vec<String> {
         match &*field.name {
             "fenced" | "inControlledShutdown" | "decommissioned" | "directoryId" => {}
             name if name.starts_with("features.") && !words.is_empty() => {}
-            "logDirs" => words.push("other log directories".to_owned()),
+            "logDirs" => words.push("different log directories".to_owned()),
             name => match name.strip_prefix("endpoints.") {
                 Some(listener) => {
                     let side = |value: &Option<Value>| value.as_ref().map(|value| shown(value, reveal));
@@ -606,7 +606,7 @@ fn of_partition(difference: &Difference, after: &Image) -> Vec<String> {
     }
     if let Some(field) = difference.field("replicas") {
         words.push(match moved(field) {
-            (old, new) if old.is_empty() && new.is_empty() => "replicas in another order".to_owned(),
+            (old, new) if old.is_empty() && new.is_empty() => "replicas reordered".to_owned(),
             (old, new) if old.is_empty() => format!("one more replica on {}", brokers(&new)),
             (old, new) if new.is_empty() => format!("no longer on {}", brokers(&old)),
             (old, new) => format!("moved from {} to {}", brokers(&old), brokers(&new)),

@@ -49,8 +49,8 @@ impl Denied {
     }
 
     /// What to do about it.
-    pub const ADVICE: &str = "run kraftlens as the user that Kafka runs as, or on a copy made by that user: \
-                              a copy of your own lacks it too";
+    pub const ADVICE: &str = "run kraftlens as the user that Kafka runs as, or on a copy made by that user: a copy \
+         that you make yourself would miss this file";
 }
 
 impl fmt::Display for Denied {

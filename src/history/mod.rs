@@ -142,7 +142,7 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
             }
             if let Some(reading) = DecodedRecord::of(log, &record).reading() {
                 self.names.learn(&reading.record);
-                let note = "from before the snapshot that this history begins with, which has only the outcome";
+                let note = "older than the snapshot that this history starts from";
                 self.tell_record(EventKind::Earlier, record.reference(), &reading.record, note);
             }
         }
@@ -253,7 +253,7 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
             Some(FileKind::Checkpoint { end, epoch }) => {
                 format!("set before offset {end}: snapshot {end}-{epoch} has it")
             }
-            _ => "set before the snapshot was taken, which has it".to_owned(),
+            _ => "set before the snapshot was taken".to_owned(),
         }
     }
 }

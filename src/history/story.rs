@@ -112,7 +112,7 @@ impl Moves {
     fn words(&self) -> String {
         let mut words: Vec<String> = Vec::new();
         for (count, one, many) in [
-            (self.moved, "gets another leader", "get another leader"),
+            (self.moved, "gets a new leader", "get a new leader"),
             (self.offline, "goes offline", "go offline"),
             (self.online, "gets a leader again", "get a leader again"),
         ] {
@@ -395,7 +395,7 @@ impl Observer for Story {
         }
     }
 
-    #[deny(clippy::wildcard_enum_match_arm, reason = "a new change is to be thought of")]
+    #[deny(clippy::wildcard_enum_match_arm, reason = "every kind of change must be handled")]
     fn change(&mut self, at: RecordRef, change: &Change) {
         if self.in_snapshot {
             return self.learn(change);

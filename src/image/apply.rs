@@ -18,7 +18,7 @@ impl Image {
     /// # Errors
     /// When the record meets a state that it cannot apply to; the image is then as before.
     // Each arm follows the replay method of the delta class that Kafka gives the record to.
-    #[deny(clippy::wildcard_enum_match_arm, reason = "a new record is to be thought of")]
+    #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
     pub fn apply(
         &mut self,
         at: RecordRef,
@@ -68,7 +68,7 @@ impl Image {
             R::AccessControlEntry(r) => plain(self.acls.set(at, r.id)),
             R::RemoveAccessControlEntry(r) => {
                 let absent =
-                    || Conflict::new(Code::UnknownAcl, at, format!("ACL {} is removed and does not exist", r.id));
+                    || Conflict::new(Code::UnknownAcl, at, format!("ACL {} is removed but does not exist", r.id));
                 plain(self.acls.remove(&r.id).ok_or_else(absent)?)
             }
             R::ZkMigrationState(r) => {
@@ -101,7 +101,7 @@ fn producer_ids_fall(before: (i64, RecordRef), after: (i64, RecordRef)) -> Optio
         Conflict::new(
             Code::InvalidValue,
             after.1,
-            "the next producer id does not rise: ids are given out a second time",
+            "the next producer id does not increase, so ids are reused",
         )
         .values(format!("more than {}", before.0), after.0.to_string())
         .against(before.1, format!("the next producer id is {}", before.0))
@@ -119,6 +119,6 @@ fn check_principals(at: RecordRef, record: &DelegationTokenRecord<'_>) -> Result
 
 // Kafka: the image tolerates an absent user; ScramControlManager stops at it.
 fn absent_credential(at: RecordRef, user: &str) -> Conflict {
-    let summary = format!("the SCRAM credential of {} is removed and does not exist", Quoted(user));
+    let summary = format!("the SCRAM credential of {} is removed but does not exist", Quoted(user));
     Conflict::new(Code::RemovesNothing, at, summary).applied()
 }

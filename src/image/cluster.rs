@@ -151,7 +151,7 @@ impl Cluster {
         // Kafka: the image takes it as null; ClusterControlManager.replay throws.
         let mut protocols = record.end_points.iter().map(|e| e.security_protocol);
         let remark = protocols.find(|p| !SECURITY_PROTOCOLS.contains(p)).map(|unknown| {
-            let words = format!("broker {}: security protocol is not known", record.broker_id);
+            let words = format!("broker {} registers an unknown security protocol", record.broker_id);
             Conflict::new(Code::InvalidValue, at, words).values("0 to 3", unknown.to_string()).applied()
         });
         // A new process of a broker that was fenced is fenced on.
@@ -182,7 +182,7 @@ impl Cluster {
         let before = self.brokers.remove(&id);
         let remark = match &before {
             None => Some(
-                Conflict::new(Code::RemovesNothing, at, format!("broker {id} is unregistered and was not registered"))
+                Conflict::new(Code::RemovesNothing, at, format!("broker {id} is unregistered but was never registered"))
                     .applied(),
             ),
             Some(broker) if broker.epoch != epoch => Some(epoch_conflict(at, broker, epoch).applied()),
@@ -196,7 +196,7 @@ impl Cluster {
             return Err(Conflict::new(
                 Code::UnknownBroker,
                 at,
-                format!("broker {id} is changed and is not registered"),
+                format!("broker {id} is changed but is not registered"),
             ));
         };
         if broker.epoch != epoch {
@@ -229,7 +229,7 @@ impl Cluster {
     ) -> Result<Change, Conflict> {
         let mut broker = self.checked(at, record.broker_id, record.broker_epoch)?;
         let invalid = |what: &str, expected: &str, found: i8| {
-            Conflict::new(Code::InvalidValue, at, format!("change of broker {}: {what} is not known", record.broker_id))
+            Conflict::new(Code::InvalidValue, at, format!("change of broker {}: {what} is unknown", record.broker_id))
                 .values(expected, found.to_string())
         };
         match record.fenced.value() {
@@ -271,7 +271,7 @@ impl Cluster {
                 return Err(Conflict::new(
                     Code::InvalidValue,
                     at,
-                    format!("controller {}: security protocol is not known", record.controller_id),
+                    format!("controller {} registers an unknown security protocol", record.controller_id),
                 )
                 .values("0 to 3", endpoint.security_protocol.to_string()));
             }
@@ -296,7 +296,7 @@ impl Cluster {
     pub(super) fn unregister_controller(&mut self, at: RecordRef, id: i32) -> (Change, Option<Conflict>) {
         let before = self.controllers.remove(&id);
         let remark = before.is_none().then(|| {
-            Conflict::new(Code::RemovesNothing, at, format!("controller {id} is unregistered and was not registered"))
+            Conflict::new(Code::RemovesNothing, at, format!("controller {id} is unregistered but was never registered"))
                 .applied()
         });
         (Change::Controller { id, before, after: None }, remark)

@@ -115,9 +115,9 @@ impl Conflict {
         }
         problem.rest_loads = (!parts.goes_on).then_some(true);
         let default = if parts.applied {
-            "the controller stops at this record; the image loaders of brokers apply it"
+            "the controller stops at this record; brokers apply it"
         } else {
-            "the controller stops at this record; the image loaders of brokers skip it"
+            "the controller stops at this record; brokers skip it"
         };
         problem.kafka(parts.kafka.unwrap_or(default))
     }

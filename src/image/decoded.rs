@@ -149,7 +149,7 @@ impl<'a> DecodedRecord<'a> {
             }
             Self::Assumed(_, decoded, frame) => {
                 let what = format!(
-                    "{} of {}, newer than any known; applied by the layout of {}, as asked",
+                    "{} of {} is newer than any known version; applied with the layout of {}, as requested",
                     self.type_name(),
                     version(frame),
                     version(&decoded.frame)
@@ -158,7 +158,7 @@ impl<'a> DecodedRecord<'a> {
             }
             Self::Misfit(decoded, fault) => {
                 let what = format!(
-                    "{} of {} is known by --schema, does not fit the image and is not applied: {fault}",
+                    "{} of {} is described by --schema, but cannot be applied: {fault}",
                     self.type_name(),
                     version(&decoded.frame)
                 );
@@ -166,7 +166,7 @@ impl<'a> DecodedRecord<'a> {
             }
             Self::Leftover(decoded) => {
                 let what = format!(
-                    "{} of {} with {} after its end, by the schema that was given",
+                    "{} of {} with {} after its end, according to --schema",
                     self.type_name(),
                     version(&decoded.frame),
                     counted(decoded.leftover.len(), "byte", "bytes")

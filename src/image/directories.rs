@@ -25,13 +25,13 @@ pub(super) fn shared(log: &Log, image: &Image, problems: &mut Problems) {
                 continue;
             }
             let words =
-                format!("broker {} registers log directory {directory}, which is that of broker {owner}", broker.id);
+                format!("broker {} registers log directory {directory}, which belongs to broker {owner}", broker.id);
             let mut problem = Problem::new(Code::SharedDirectory, place(log, broker.log_dirs), words)
                 .against(place(log, record), format!("broker {owner} with the same directory"))
-                .kafka("a controller stops at this record; brokers take it")
+                .kafka("a controller stops at this record; brokers apply it")
                 .step(
-                    "one of the two runs on a copy of the other's disk: stop it, and format its disk again so that \
-                     it gets ids of its own",
+                    "one of the two runs on a copy of the other's disk: stop it, and format its disk again so that it \
+                     gets new ids",
                 );
             problem.rest_loads = Some(true);
             problems.push(problem);

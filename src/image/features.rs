@@ -94,7 +94,7 @@ impl Features {
     // know. We keep what the log says, but for what no release can mean.
     fn set_metadata_version(&mut self, at: RecordRef, level: i16) -> Result<(Change, Option<Conflict>), Conflict> {
         if level < 1 {
-            let mut conflict = Conflict::new(Code::InvalidValue, at, "metadata.version is set to no level")
+            let mut conflict = Conflict::new(Code::InvalidValue, at, "metadata.version is set to an invalid level")
                 .values("1 or more", level.to_string());
             if let Some((old, record)) = self.metadata_version {
                 conflict = conflict.against(record, format!("level {old}, which stays"));
@@ -107,17 +107,17 @@ impl Features {
                 Conflict::new(
                     Code::InvalidValue,
                     at,
-                    format!("metadata.version {level} is a level that this program does not know"),
+                    format!("metadata.version {level} is unknown to this version of kraftlens"),
                 )
                 .severity(Severity::Warning)
-                .kafka("a release that does not know the level keeps the one before, or stops")
+                .kafka("a release that does not know the level keeps the previous one, or stops")
                 .applied(),
             ),
             Some(_) if level < levels::MINIMUM_4X => Some(
                 Conflict::new(
                     Code::UnsupportedLevel,
                     at,
-                    format!("metadata.version {}, which 3.x reads and 4.0 and later do not", LevelText(level)),
+                    format!("metadata.version {}, which 3.x reads but 4.0 and later do not", LevelText(level)),
                 )
                 .values(format!("{} or later", LevelText(levels::MINIMUM_4X)), LevelText(level).to_string())
                 .severity(Severity::Info)
@@ -147,7 +147,7 @@ fn unsupported(at: RecordRef, name: &str, level: i16) -> Option<Conflict> {
     };
     let conflict = Conflict::new(Code::UnsupportedLevel, at, words)
         .values(format!("0 to {highest}"), level.to_string())
-        .kafka("a controller stops at this record, unless its build supports the level; brokers take it")
+        .kafka("a controller stops at this record, unless its build supports the level; brokers apply it")
         .applied();
     Some(conflict)
 }

@@ -456,7 +456,7 @@ fn directories(named: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<'
 }
 
 fn bad_recovery_state(at: RecordRef, state: i8) -> Conflict {
-    Conflict::new(Code::InvalidValue, at, "leader recovery state is not known")
+    Conflict::new(Code::InvalidValue, at, "unknown leader recovery state")
         .values("0 (recovered) or 1 (recovering)", state.to_string())
 }
 
@@ -464,7 +464,7 @@ fn directory_count(at: RecordRef, replicas: usize, directories: usize) -> Confli
     Conflict::new(
         Code::DirectoryCountMismatch,
         at,
-        format!("{replicas} replicas with {directories} directories: their numbers differ"),
+        format!("{replicas} replicas, but {directories} directories"),
     )
     .values(format!("{replicas} directories"), format!("{directories}"))
 }

@@ -311,7 +311,7 @@ impl<'a, O: Observer> Reader<'a, O> {
             ),
         )
         .values(format!("metadata.version {} or later", first.level), level.to_string())
-        .kafka("a release that only knows the finalised level cannot read the record");
+        .kafka("a release that only knows the finalized level cannot read the record");
         self.found(if version == 0 { problem.severity(Severity::Info) } else { problem }, replay);
     }
 
@@ -346,9 +346,9 @@ impl<'a, O: Observer> Reader<'a, O> {
             let part = [Code::NoFooter, Code::HollowSnapshot];
             let mut all = self.log.problems().kept().iter();
             let words = if all.any(|f| part.contains(&f.code) && f.place.file.as_ref() == used) {
-                "metadata.version is not recorded in what there is of the snapshot"
+                "metadata.version is not recorded in the readable part of the snapshot"
             } else if self.log.problems().counts().any(|(code, ..)| code == Code::OffsetGap) {
-                "metadata.version is not recorded in what there is of the log"
+                "metadata.version is not recorded in the readable part of the log"
             } else if open.is_some() {
                 "metadata.version is not recorded outside the transaction that never ended"
             } else {
@@ -370,13 +370,13 @@ impl<'a, O: Observer> Reader<'a, O> {
                         Problem::new(
                             Code::MarkedVoter,
                             place(self.log, mark.since),
-                            format!("controller {id} is decommissioned and is a live voter"),
+                            format!("controller {id} is decommissioned but is still a live voter"),
                         )
                         .against(place(self.log, set.record), format!("voters with {id} among them"))
-                        .kafka("a level may be finalised that this voter cannot read")
+                        .kafka("a level may be finalized that this voter cannot read")
                         .step(
-                            "raise no feature; restart the controller, so that it registers again, or if it is to \
-                             go, remove it from the quorum with kafka-metadata-quorum.sh remove-controller",
+                            "do not raise any feature; restart the controller, so that it registers again, or remove \
+                             it from the quorum with kafka-metadata-quorum.sh remove-controller",
                         ),
                     );
                 }
@@ -420,13 +420,13 @@ pub(super) fn type_name(api_key: i16) -> &'static str {
 pub fn unknown_tags_problem(place: Place, name: &str, tags: u32) -> Problem {
     let tags = counted(tags, "tagged field", "tagged fields");
     let words = format!("{name} with {tags} that no known release writes");
-    Problem::new(Code::UnknownTag, place, words).kafka("ignores them, and writes them to no snapshot")
+    Problem::new(Code::UnknownTag, place, words).kafka("ignores them, and drops them from the next snapshot")
 }
 
 /// What Kafka does with a record that it cannot decode.
 // Kafka: the Raft client decodes all records, whoever they are for.
 pub(crate) const STOPS_ALL: &str =
-    "no node starts with this record in its log, and one that runs stops when it arrives";
+    "no node starts with this record in its log, and a running node stops when it fetches it";
 
 /// What a record that cannot be read is as a problem.
 pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
@@ -449,7 +449,7 @@ pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
             Code::UnknownRecordType,
             place,
             format!(
-                "record of type {} version {}, which is not known{}",
+                "unknown record type {} (version {}){}",
                 frame.api_key,
                 frame.version,
                 retired_records::withdrawn(frame.api_key).map_or_else(String::new, |was| format!(": {was}"))
@@ -462,7 +462,7 @@ pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
             let problem = Problem::new(
                 Code::UnknownRecordVersion,
                 place,
-                format!("{} of version {}, newer than any known", type_name(frame.api_key), frame.version),
+                format!("{} has version {}, which is newer than any known version", type_name(frame.api_key), frame.version),
             )
             .values(
                 format!("version {} at most", highest_version(frame.api_key)),
@@ -499,7 +499,7 @@ pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
                 type_name(frame.api_key),
                 frame.version,
                 counted(left.len(), "byte", "bytes"),
-                retired_records::layout(frame).unwrap_or_else(|| "another layout under the same number".to_owned())
+                retired_records::layout(frame).unwrap_or_else(|| "a different layout with the same version number".to_owned())
             ),
         )
         .values("0 bytes left", counted(left.len(), "byte left", "bytes left")),

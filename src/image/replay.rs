@@ -135,9 +135,9 @@ impl Replay {
             MetadataRecord::BeginTransaction(begin) => {
                 if let Some(open) = &self.open {
                     watch.conflict(
-                        Conflict::new(Code::BadTransaction, at, "a transaction begins inside another, which goes on")
-                            .against(open.begin, "begin of the transaction that is open")
-                            .kafka("a controller stops here; image loaders skip this record"),
+                        Conflict::new(Code::BadTransaction, at, "a transaction begins while another is still open")
+                            .against(open.begin, "start of the open transaction")
+                            .kafka("a controller stops here; brokers skip this record"),
                     );
                     return;
                 }
@@ -253,14 +253,14 @@ impl Replay {
             | MetadataRecord::AbortTransaction(_) => watch.conflict(Conflict::new(
                 Code::BadTransaction,
                 at,
-                "a transaction record in a snapshot, where none may be",
+                "a transaction record in a snapshot, where it is not allowed",
             )),
             _ => self.apply(at, record, watch),
         }
     }
 
     /// Takes one control record. They take effect at once, also inside a transaction.
-    #[deny(clippy::wildcard_enum_match_arm, reason = "a new record is to be thought of")]
+    #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
     pub fn control(&mut self, at: RecordRef, epoch: Epoch, record: &ControlRecord<'_>, watch: &mut impl Watch) {
         self.catch_up(watch);
         let quorum = &mut self.image.quorum;
@@ -338,12 +338,12 @@ impl Replay {
                 Code::AbortedTransactionReturns,
                 at,
                 format!(
-                    "records follow an abort in one batch; its {} aborted records stay out here",
+                    "records follow an abort in one batch; its {} aborted records are not applied here",
                     transaction.records
                 ),
             )
-            .against(transaction.begin, "begin of the aborted transaction")
-            .kafka("controllers revert the aborted records; image loaders of brokers apply them")
+            .against(transaction.begin, "start of the aborted transaction")
+            .kafka("controllers revert the aborted records; brokers apply them")
             .applied()
             .goes_on(),
         );
@@ -357,5 +357,5 @@ impl Open {
 }
 
 fn outside(at: RecordRef, verb: &str) -> Conflict {
-    Conflict::new(Code::BadTransaction, at, format!("a transaction {verb} and none is open"))
+    Conflict::new(Code::BadTransaction, at, format!("a transaction {verb}, but none is open"))
 }

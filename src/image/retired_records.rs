@@ -26,7 +26,7 @@ pub(super) fn layout(frame: &Frame<'_>) -> Option<String> {
     let name = Text::new(c.take(usize::try_from(length).ok()?).ok()?);
     let (min, max, tags) = (c.i16().ok()?, c.i16().ok()?, c.uvarint().ok()?);
     let fits = tags == 0 && c.left() == 0;
-    fits.then(|| format!("it reads in the layout of 2.8 to 3.2: {} from level {min} to {max}", Quoted(&name.to_str())))
+    fits.then(|| format!("it matches the layout of 2.8 to 3.2: {} from level {min} to {max}", Quoted(&name.to_str())))
 }
 
 #[cfg(test)]

@@ -95,7 +95,7 @@ fn cut_off(problems: &mut Problems, log: &Log) {
         problems.edit(|problem| {
             let here = at(log, &problem.place);
             if here.is_some_and(|here| !is_checkpoint(log, here)) && problem.rest_loads.is_some() {
-                problem.kafka = Some(format!("does not get there: it stops loading the snapshot before it, at {stop}"));
+                problem.kafka = Some(format!("never reaches it: it stops loading the snapshot earlier, at {stop}"));
                 problem.rest_loads = None;
             }
         });
@@ -115,7 +115,7 @@ fn cut_off(problems: &mut Problems, log: &Log) {
         };
         if behind && !is_checkpoint(log, here) {
             problem.kafka =
-                Some(format!("does not come to it: a start cuts the log before it, at {}", short(&cut.place)));
+                Some(format!("never reaches it: it truncates the log earlier, at {}", short(&cut.place)));
             problem.rest_loads = None;
         }
     });
@@ -351,11 +351,11 @@ fn hole(problem: &Problem, log: &Log) -> Option<Hole> {
         None
     };
     let words = match (one, &problem.lost) {
-        (true, _) => "what it needs may be what this record sets, which is not understood".to_owned(),
+        (true, _) => "it may depend on this record, which could not be decoded".to_owned(),
         (false, Some(Lost { offsets: Some((first, last)), .. })) => {
-            format!("what it needs may be among the records left out here, {}", offsets(*first, *last))
+            format!("it may depend on the records skipped here, {}", offsets(*first, *last))
         }
-        _ => "what it needs may be among the records left out here".to_owned(),
+        _ => "it may depend on the records skipped here".to_owned(),
     };
     Some(Hole { at: at(log, &problem.place)?, place: problem.place.clone(), words, api_key })
 }

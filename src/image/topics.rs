@@ -81,7 +81,7 @@ fn created_again(before: &Topic, name: &str, at: RecordRef) -> Conflict {
     if same {
         return conflict;
     }
-    conflict.kafka("applies it silently, and the old name goes on leading to what was there").goes_on()
+    conflict.kafka("applies it silently, and the old name still points to the old topic").goes_on()
 }
 
 #[derive(Clone, Debug, Default)]
@@ -281,8 +281,7 @@ impl Topics {
                     Code::DuplicateTopicName,
                     at,
                     format!(
-                        "topic {name} has id {id} here and is there already with id {}; no record \
-                         removed that one",
+                        "topic {name} is created with id {id}, but already exists with id {}",
                         other.id
                     ),
                 )
@@ -336,7 +335,7 @@ impl Topics {
         let unknown = || {
             let what = format!("partition {}", partition.id());
             unknown_topic(partition.last(), &what, id)
-                .kafka("the controller stops at this record; image loaders of brokers lose its whole batch")
+                .kafka("the controller stops at this record; brokers lose its whole batch")
         };
         let slot = self.slot(id).ok_or_else(unknown)?;
         self.grow(Some((id, slot)));
@@ -432,11 +431,11 @@ impl Topics {
         let name = record.topic_name.to_str();
         let state = MirrorState(record.desired_state);
         if record.mirror_name.is_none() && state.0 != -1 {
-            let words = format!("topic {} leaves its mirror with a state that it is to have there", Quoted(&name));
+            let words = format!("topic {} leaves its mirror, but still has a desired mirror state", Quoted(&name));
             return Err(Conflict::new(Code::InvalidValue, at, words).values("-1", state.readable().to_string()));
         }
         let topic = self.by_name.get(&*name).and_then(|&slot| self.topics.get_mut(slot)).ok_or_else(|| {
-            let words = format!("the mirror of topic {} is set, and there is no such topic", Quoted(&name));
+            let words = format!("the mirror of topic {} is set, but there is no such topic", Quoted(&name));
             Conflict::new(Code::UnknownTopic, at, words)
         })?;
         let after = record.mirror_name.is_some().then_some(at);
@@ -460,7 +459,7 @@ impl Topics {
             return Err(Conflict::new(
                 Code::UnknownTopic,
                 at,
-                format!("the ELR of topic {} is cleared, and there is no such topic", Quoted(&name)),
+                format!("the ELR of topic {} is cleared, but there is no such topic", Quoted(&name)),
             ));
         };
         let mut cleared = Vec::new();

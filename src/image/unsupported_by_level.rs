@@ -31,11 +31,11 @@ pub(super) fn report(log: &Log, image: &Image, problems: &mut Problems) {
         Problem::new(Code::UnwritableState, place(log, set), words)
             .against(place(log, first), "the first such record")
             .kafka(
-                "no controller starts: it writes the state again at that level before it uses it, and stops at what \
+                "no controller starts: it rewrites the state at that level while loading, and fails because metadata \
                  would be lost",
             )
             .step(
-                "look for an older copy, and check it before you start from it; no tool of Kafka changes the level \
+                "look for an older copy, and check it before you start from it; no Kafka tool can change the level \
                  while no controller runs",
             ),
     );

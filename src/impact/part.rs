@@ -37,7 +37,7 @@ impl FromStr for Part {
 
     /// Reads `3` (a node), `broker:3`, `controller:3001`, `rack:a`, `rack:"a"` or `directory:ID`.
     fn from_str(text: &str) -> Result<Self, NotAPart> {
-        let wrong = || NotAPart("neither ID, broker:ID, controller:ID, rack:NAME nor directory:ID".to_owned());
+        let wrong = || NotAPart("expected ID, broker:ID, controller:ID, rack:NAME or directory:ID".to_owned());
         let id = |text: &str| text.parse().ok().filter(|id| *id >= 0).ok_or_else(wrong);
         match text.split_once(':') {
             None => id(text).map(Self::Node),
@@ -46,7 +46,7 @@ impl FromStr for Part {
             Some(("rack", name)) => match unquoted(name) {
                 Some(name) => Ok(Self::Rack(name)),
                 None => Err(NotAPart(
-                    "a name that begins with a double quote ends with one, and has those inside twice".to_owned(),
+                    "a quoted name needs a closing quote, and quotes inside it must be doubled".to_owned(),
                 )),
             },
             Some(("directory", text)) => text.parse().map(Self::Directory).map_err(|_| wrong()),

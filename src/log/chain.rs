@@ -74,7 +74,7 @@ pub(crate) fn check_checkpoint(file: &Opened, problems: &mut Problems) {
             Problem::new(
                 Code::NoFooter,
                 place.at(file.scan.read_to),
-                format!("{}: it was not finished, or the copy is cut", file.unfinished()),
+                format!("{}: it was not finished, or the copy is truncated", file.unfinished()),
             )
             .kafka(file.loading()),
         );
@@ -86,9 +86,9 @@ pub(crate) fn check_checkpoint(file: &Opened, problems: &mut Problems) {
     if hollow {
         // That offsets are missing says the same.
         let gap = own.kept().iter().find(|f| f.code == Code::OffsetGap);
-        let words = "the snapshot has a header and a footer, and no data between them";
+        let words = "the snapshot has a header and a footer, but no data between them";
         let mut problem = Problem::new(Code::HollowSnapshot, Place::file(Arc::clone(&file.path)), words)
-            .kafka("takes it for an empty state, and reports no error");
+            .kafka("silently loads it as an empty state");
         problem.lost = gap.and_then(|gap| gap.lost.clone());
         problems.push(problem);
         return;
@@ -104,7 +104,7 @@ impl Opened {
     pub(crate) fn loading(&self) -> &'static str {
         match (&self.scan.tail, self.scan.entries.is_empty()) {
             (Tail::Zero | Tail::Other(_), _) if !self.ends.quiet => "stops when it loads the snapshot",
-            (_, true) => "stops when it loads the snapshot: no header says up to when it goes",
+            (_, true) => "stops when it loads the snapshot: its header is missing",
             (_, false) if self.ends.header.is_none() => "stops when it loads the snapshot",
             (_, false) => "loads what is there, and reports no error",
         }
@@ -127,7 +127,7 @@ impl Opened {
 fn by_name(file: &Opened, problems: &mut Problems) {
     if let Some(first) = file.scan.entries.first().filter(|e| e.base_offset.0 != 0) {
         let base = first.base_offset;
-        let words = format!("the snapshot begins at offset {base} of its own; the first is 0");
+        let words = format!("the snapshot's first batch has offset {base} instead of 0");
         problems.push(
             Problem::new(Code::SnapshotMismatch, file.place(first), words)
                 .values("0", base.0.to_string())
@@ -141,7 +141,7 @@ fn by_name(file: &Opened, problems: &mut Problems) {
     let mut others = file.scan.entries.iter().filter(other);
     if let Some(first) = others.next() {
         let epoch = first.epoch;
-        let mut words = format!("a batch of epoch {epoch} in a snapshot that is named by epoch {named}");
+        let mut words = format!("a batch of epoch {epoch} in a snapshot whose name has epoch {named}");
         let more = others.count();
         if more > 0 {
             words.push_str(&format!(", and {more} more like it"));
@@ -149,13 +149,13 @@ fn by_name(file: &Opened, problems: &mut Problems) {
         problems.push(
             Problem::new(Code::SnapshotMismatch, file.place(first), words)
                 .values(named.0.to_string(), epoch.0.to_string())
-                .kafka("uses the name alone"),
+                .kafka("uses only the file name"),
         );
     }
 }
 
 /// What Kafka does at the end of a snapshot that is none.
-pub(crate) const TAKES_FOR_END: &str = "takes this for the end of the snapshot, and reports no error";
+pub(crate) const TAKES_FOR_END: &str = "silently treats this as the end of the snapshot";
 
 /// What Kafka does at damage in a checkpoint: nothing is cut, and loading stops or ends there.
 // Kafka: RecordsIterator and FileLogInputStream.
@@ -186,7 +186,7 @@ pub(crate) fn check_segments(segments: &[Opened], problems: &mut Problems) {
             && !misnumbered.contains(&*file.path)
         {
             let begins = first.base_offset;
-            let words = format!("the segment is named {base} and begins at offset {begins}");
+            let words = format!("the segment is named {base} but begins at offset {begins}");
             let problem = Problem::new(Code::NameMismatch, file.place(first), words)
                 .values(base.0.to_string(), begins.0.to_string());
             problems.push(if file.kind.can_hold(first.next_offset().plus(-1)) {
@@ -197,10 +197,11 @@ pub(crate) fn check_segments(segments: &[Opened], problems: &mut Problems) {
                 let is_taken = segments.iter().any(|other| other.kind == kind);
                 problem.kafka(REFUSES).step(match is_taken {
                     true => format!(
-                        "move it out of the directory: a segment {:020}.log is there, and this is of another copy",
+                        "move it out of the directory: segment {:020}.log already exists, and this one is from \
+                         another copy",
                         begins.0
                     ),
-                    false => format!("name it {:020}.log, and delete its indexes, which Kafka builds again", begins.0),
+                    false => format!("rename it to {:020}.log, and delete its indexes, which Kafka rebuilds", begins.0),
                 })
             });
         }
@@ -208,7 +209,7 @@ pub(crate) fn check_segments(segments: &[Opened], problems: &mut Problems) {
 }
 
 /// What comes of records that are missing before an empty segment.
-pub(crate) const HANGS: &str = "opens the log, and hangs: it waits for the missing records";
+pub(crate) const HANGS: &str = "opens the log, then hangs waiting for the missing records";
 
 /// Says what the names of newer segments without a record tell: Kafka takes them for the end of the log.
 // Kafka: LocalLog.logEndOffset is that of the newest segment.
@@ -236,7 +237,8 @@ fn ended_by_name(checkpoint: Option<Offset>, segments: &[Opened], problems: &mut
     let problem = if base > known {
         let to = base.plus(-1);
         let words = format!(
-            "records are missing (offsets {known} to {to}): {name} is empty, but its name says that the log goes on at {base}"
+            "records are missing (offsets {known} to {to}): {name} is empty, but its name says that the log continues \
+             at {base}"
         );
         Problem::new(Code::OffsetGap, place, words).lost(records(known, base)).kafka(HANGS).step_when(
             Step::ALONE,
@@ -244,12 +246,12 @@ fn ended_by_name(checkpoint: Option<Offset>, segments: &[Opened], problems: &mut
         )
     } else if base < end && checkpoint.is_none_or(|checkpoint| checkpoint < end) {
         let words = format!(
-            "{name} is empty, but by its name the log ends at {base}, and there are records up to {}",
+            "{name} is empty and its name says that the log ends at {base}, but there are records up to {}",
             end.plus(-1)
         );
         Problem::new(Code::OffsetOverlap, place, words)
             .against(last.place(entry), "last batch of the log")
-            .kafka(format!("gives new records the offsets from {base} on a second time"))
+            .kafka(format!("reuses the offsets from {base} for new records"))
             .step(format!("move {name} away before the node starts"))
     } else {
         return;
@@ -260,7 +262,7 @@ fn ended_by_name(checkpoint: Option<Offset>, segments: &[Opened], problems: &mut
 }
 
 /// What comes of a snapshot that goes further than a log of a later epoch.
-pub(crate) const STANDS_DOWN: &str = "starts with both, and its controller resigns whenever it has become active";
+pub(crate) const STANDS_DOWN: &str = "starts with both, and its controller resigns whenever it becomes active";
 
 /// Says how the snapshot and the log fit, and from which offset on the log is applied. `folder`:
 /// whether a whole directory was read, so that what is missing is missing there.
@@ -331,16 +333,16 @@ pub(crate) fn join(checkpoint: Option<&Opened>, segments: &[Opened], folder: boo
     }
     if !file.kind.is_format_time() && end > log_end {
         let words = format!(
-            "the snapshot (end {end}, epoch {epoch}) goes further than the log (end {log_end}, epoch {newest}), \
-             which is of a later epoch: they are of two histories"
+            "the snapshot (end {end}, epoch {epoch}) goes further than the log (end {log_end}, epoch {newest}), which \
+             has a later epoch: they have diverged"
         );
         problems.push(
             Problem::new(Code::SnapshotMismatch, Place::file(Arc::clone(&file.path)), words)
                 .against(last_file.place(last), "last batch of the log")
                 .kafka(STANDS_DOWN)
                 .step(
-                    "compare the copies of the other controllers with `compare`, and let this one begin with an \
-                     empty directory when they agree",
+                    "compare the copies of the other controllers with `compare`, and if they agree, start this one \
+                     with an empty directory",
                 ),
         );
         return end;
@@ -356,7 +358,7 @@ pub(crate) fn join(checkpoint: Option<&Opened>, segments: &[Opened], folder: boo
         );
         problems.push(
             Problem::new(Code::SnapshotInsideBatch, file.place(entry), summary)
-                .kafka("hands over whole batches, so its loader applies the first records twice"),
+                .kafka("replays whole batches, so it applies the first records twice"),
         );
     }
     end
@@ -392,8 +394,8 @@ pub(crate) fn misdated(checkpoint: &Opened, segments: &[Opened], source: &Source
         return;
     }
     let summary = format!(
-        "by its name the snapshot ends at offset {}, and its last record is of {}, older than offset {} of the log \
-         ({})",
+        "the snapshot's name says that it ends at offset {}, but its last record is from {}, older than offset {} of \
+         the log ({})",
         end.plus(-1),
         Rfc3339(contained),
         last.last_offset(),
@@ -447,8 +449,8 @@ fn history(file: &Opened, start: Offset, checkpoint: Option<&Opened>, folder: bo
         .lost(lost(Offset(0)))
         .kafka("refuses to start")
         .step(
-            "see first whether this is a copy without its snapshots: only the user that Kafka runs as may read \
-             them, and who else copies the directory leaves them out",
+            "first check whether the snapshots were skipped when this copy was made: only the user that Kafka runs as \
+             can read them",
         ),
         None => Problem::new(
             Code::HistoryMissing,

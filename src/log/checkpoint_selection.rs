@@ -51,22 +51,22 @@ pub(super) fn choose(
     for (epoch, end, path) in order {
         let kind = FileKind::Checkpoint { end: *end, epoch: *epoch };
         if kind.is_format_time() && has_data {
-            reader.pass(path, "checkpoint", "what format wrote, and the log holds data records");
+            reader.pass(path, "checkpoint", "bootstrap snapshot, superseded by the log");
             glance(reader.storage, path).into_iter().for_each(|f| reader.problems.push(f));
             continue;
         }
         if earliest && start == Some(Offset(0)) {
-            let why = "the log has everything that is in it";
+            let why = "the log covers it";
             reader.pass(path, "checkpoint", why);
             continue;
         }
         if matches!(options.base, Base::Before(offset) if *end > offset) {
-            reader.pass(path, "checkpoint", "the log is wanted from before it on");
+            reader.pass(path, "checkpoint", "the log is replayed from an earlier offset");
             continue;
         }
         if checkpoint.is_some() {
             let why =
-                if earliest { "not the earliest: the log leads to it" } else { "older than the snapshot that is used" };
+                if earliest { "an earlier snapshot and the log cover it" } else { "older than the snapshot that is used" };
             // Of those after the earliest one of them may be the newest: it deserves more than a glance,
             // which whoever opens the log from there gives it.
             if !earliest {
@@ -87,7 +87,7 @@ pub(super) fn choose(
             && (start == Some(Offset(0)) || older_covers(newest_first, *epoch, start))
         {
             reader.problems.push(drops_log(path, *end..log_end));
-            let why = "of a later epoch than the log, of which an offset behind it was asked for";
+            let why = "it has a later epoch than the log, and a later offset of the log was requested";
             reader.pass(path, "checkpoint", why);
             continue;
         }
@@ -123,10 +123,10 @@ pub(super) fn choose(
         if let Some(start) = start {
             let elsewhere = reader
                 .deleted_checkpoint(start)
-                .map_or_else(|| "another node may have a whole copy".to_owned(), super::directory::revive);
+                .map_or_else(|| "another node may have a complete copy".to_owned(), super::directory::revive);
             choice.words = Some(format!(
-                "{} is not whole, and no other one has the state before offset {start}: what is there of it is \
-                 applied, and objects may be missing; {elsewhere}",
+                "{} is incomplete, and no other snapshot has the state before offset {start}, so objects may be \
+                 missing; {elsewhere}",
                 name(&opened)
             ));
         }
@@ -163,8 +163,7 @@ pub(super) fn choose(
 pub(crate) const WITHOUT_LEVEL: &str = "loads what is there, and 4.x then stops: it has no metadata.version";
 
 /// What to do with a snapshot that the log makes up for.
-const MOVE_AWAY: &str = "move it out of the directory before the node starts: what else is there leads to the same \
-                         state";
+const MOVE_AWAY: &str = "move it out of the directory before the node starts: the other files give the same state";
 
 fn name(file: &Opened) -> String {
     let name = file.path.file_name().unwrap_or_default();
@@ -181,7 +180,7 @@ fn end_of_earlier_log(last: &Opened, epoch: Epoch, end: Offset) -> Option<Offset
 fn drops_log(path: &Path, gone: Range<Offset>) -> Problem {
     let last = gone.end.plus(-1);
     let words =
-        format!("the snapshot is of a later epoch than the log, whose offsets {} to {last} are not in it", gone.start);
+        format!("the snapshot has a later epoch than the log, whose offsets {} to {last} are not in it", gone.start);
     let lost = Lost {
         records: u64::try_from(gone.end.0.saturating_sub(gone.start.0)).ok(),
         offsets: Some((gone.start, last)),
@@ -234,8 +233,8 @@ fn around_damage(
         format!("{} is damaged and not used; the state comes from {from} all of it", name(&first))
     } else {
         format!(
-            "{} is damaged, and no older snapshot with the log makes up for it: what cannot be trusted is missing \
-             here; --untrusted applies what can be read, and another node may have a whole copy",
+            "{} is damaged, and no older snapshot can replace it, so objects are missing; --untrusted applies what is \
+             readable, and another node may have a complete copy",
             name(&first)
         )
     };
@@ -256,7 +255,7 @@ fn around_damage(
             own.edit(|problem| problem.steps = vec![Step { when: None, what: MOVE_AWAY.to_owned() }]);
         }
         reader.problems.extend(own);
-        let why = "it is damaged, and others lead to the same state";
+        let why = "it is damaged, and the other files give the same state";
         reader.pass(&file.path, "checkpoint", why);
     }
     Choice { checkpoint, words: Some(words) }

@@ -139,7 +139,7 @@ fn snappy_block(block: &[u8], limit: u64, out: &mut Vec<u8>) -> Result<(), Infla
     }
     // Three bytes of a block give 64 at most, so a greater claim is a lie that must not allocate.
     if length > block.len().saturating_mul(32) {
-        return Err(InflateFault::Bad(format!("{length} bytes announced by {}", block.len())));
+        return Err(InflateFault::Bad(format!("{length} bytes declared by {}", block.len())));
     }
     let start = out.len();
     out.resize(start.saturating_add(length), 0);

@@ -146,12 +146,12 @@ impl<'a> Walk<'a> {
             self.misnumbered.insert(&file.path);
         }
         let found = before.base_offset;
-        let summary = format!("the batch says that it begins at offset {found}; by those around it that is {due}");
+        let summary = format!("the batch has base offset {found}, but its neighbors imply {due}");
         problems.push(
             Problem::new(Code::MisnumberedBatch, file.place(before), summary)
                 .values(due.0.to_string(), found.0.to_string())
                 .kafka(if file.kind.can_hold(before.next_offset().plus(-1)) {
-                    "opens the log without an error, and takes its records for those of other offsets"
+                    "opens the log without an error, and reads these records at the wrong offsets"
                 } else {
                     REFUSES
                 }),
@@ -221,7 +221,7 @@ impl<'a> Walk<'a> {
                 })
             }
             Ordering::Less => {
-                let words = format!("the batch begins at offset {base}, and {next} is next");
+                let words = format!("the batch begins at offset {base}, but {next} was expected");
                 Problem::new(Code::OffsetOverlap, file.place(entry), words).kafka(if near {
                     "opens the log without an error and reads these offsets again"
                 } else {
@@ -252,7 +252,7 @@ impl<'a> Walk<'a> {
         let problem = match odd {
             Some(((file, odd), _)) => {
                 let words = format!("a batch of epoch {last} between others of epoch {epoch}");
-                let does = format!("opens the log without an error, and takes {last} for its last epoch");
+                let does = format!("opens the log without an error, and treats {last} as its last epoch");
                 Problem::new(Code::EpochFalls, file.place(odd), words)
                     .values(epoch.0.to_string(), last.0.to_string())
                     .kafka(does)

@@ -127,10 +127,10 @@ fn open_only_file(path: &Path, storage: &Files, options: &Options) -> Result<Log
 }
 
 /// What to do where a moment is asked for that the files do not tell wholly.
-const LATER: &str = "ask for a later moment: the files do not have all of the state at this one";
+const LATER: &str = "choose a later time or offset: the files do not have the full state at this one";
 
 /// What Kafka does with a segment that is none.
-const CUTS_TO_NOTHING: &str = "cuts the segment to nothing at start and deletes all later segments";
+const CUTS_TO_NOTHING: &str = "truncates the whole segment at start and deletes all later segments";
 
 /// What opening collects besides the files.
 pub(super) struct Reader<'a> {
@@ -216,7 +216,7 @@ impl<'a> Reader<'a> {
                 let name = path.file_name().unwrap_or_default().to_string_lossy();
                 let named = FileKind::of_name(&name);
                 self.problems.push(
-                    Problem::new(Code::UnreadableFile, Place::file(path), format!("the {what} holds none: {words}"))
+                    Problem::new(Code::UnreadableFile, Place::file(path), format!("the {what} is not valid: {words}"))
                         .lost(Lost { records: None, offsets: None, bytes: Some(opened.size) })
                         .kafka(match content {
                             _ if want == Content::Checkpoint => {
@@ -225,7 +225,7 @@ impl<'a> Reader<'a> {
                             // Its offsets begin at 0.
                             Content::Checkpoint => match named {
                                 Some(kind) if !kind.can_hold(Offset(0)) => REFUSES,
-                                _ => "opens it, and takes its records for those of the first offsets of the log",
+                                _ => "opens it, and reads its records as the first offsets of the log",
                             },
                             _ => CUTS_TO_NOTHING,
                         }),
@@ -379,7 +379,7 @@ impl Reader<'_> {
         let Some(end) = ends.max() else { return };
         problems.edit(|problem| {
             if problem.code == Code::StateBeforeUnknown && problem.place.offset <= Some(end) {
-                let does = "looks at names alone, and loads what is there of the newest snapshot";
+                let does = "checks only file names, and loads what is there of the newest snapshot";
                 problem.kafka = Some(does.to_owned());
             }
         });

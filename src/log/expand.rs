@@ -174,5 +174,4 @@ pub(super) fn expand(
     }
 }
 
-const TOGETHER: &str = "with those of earlier batches they expand to more than files of this size may; \
-     --max-batch SIZE allows more";
+const TOGETHER: &str = "together with earlier batches they exceed the decompression limit; raise it with --max-batch SIZE";

@@ -71,7 +71,7 @@ impl Follower {
     /// When it cannot grow: it is a snapshot, stands in an archive, or was opened for one moment.
     pub fn new(log: &Log, options: &Options) -> Result<Self> {
         let cannot = |what: &str| {
-            let kind = ErrorKind::Usage(format!("{what}, and cannot be followed"));
+            let kind = ErrorKind::Usage(format!("{what}, so it cannot be followed"));
             Err(Error::new(kind, Place::file(log.path())))
         };
         if log.storage().archive().is_some() {
@@ -81,7 +81,7 @@ impl Follower {
             return cannot("a snapshot does not grow");
         }
         if options.at.is_some() || !options.follow {
-            return cannot("it was opened as it was at one moment");
+            return cannot("it was opened at a fixed point in time");
         }
         Ok(Self { options: options.clone(), limits: Limits::new(log.storage(), options), doubted: None })
     }

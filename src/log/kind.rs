@@ -40,7 +40,7 @@ impl Content {
             Self::Empty => "an empty file",
             Self::DataLog => "the log of a data topic",
             Self::Other(what) | Self::Archive(what) => what,
-            Self::Unknown => "not a file of Kafka's",
+            Self::Unknown => "not a Kafka file",
         }
         .into()
     }
@@ -266,10 +266,10 @@ fn by_extension(name: &str) -> Option<&'static str> {
 /// What to open instead.
 pub(crate) fn hint(storage: &Files, path: &Path, content: &Content) -> String {
     if storage.archive().is_some_and(Archive::is_one_file) && matches!(content, Content::Archive(ZIP)) {
-        return "a zip is read from its end: save it, and open the file".into();
+        return "a zip cannot be read from a pipe: save it to a file first".into();
     }
     if let Content::Archive(_) = content {
-        return "of archives .tar, .tar.gz and .zip are read: unpack it and open the metadata directory in it".into();
+        return "only .tar, .tar.gz and .zip are supported: unpack it and open the metadata directory in it".into();
     }
     /// Files of an archive among which something better is looked for each time that one does not open.
     const MOST_FILES: usize = 1000;
@@ -321,7 +321,7 @@ pub(crate) fn hint_in_archive(files: &[PathBuf], with_metadata: &[&PathBuf]) -> 
     let nested = list(&mut files.iter().filter(is_archive));
     if nested.is_empty() {
         format!(
-            "an archive is to have a metadata directory ({}) in it, or a segment or snapshot",
+            "the archive must contain a metadata directory ({}), a segment or a snapshot",
             search::METADATA_FOLDER
         )
     } else {

@@ -50,7 +50,7 @@ impl Listing {
         } else if name.ends_with(".swap") || name.ends_with(".cleaned") {
             "left over from a compaction, which metadata logs never have"
         } else if name == "bootstrap.checkpoint" {
-            "what format wrote for the first leader, not state"
+            "bootstrap records for the first leader, not cluster state"
         } else {
             match FileKind::of_name(name) {
                 // Opening a pipe would wait for a writer for ever.
@@ -62,7 +62,7 @@ impl Listing {
                     return self.checkpoints.push((epoch, end, path));
                 }
                 _ if name.ends_with(".log") || name.ends_with(".checkpoint") => {
-                    "its name is not that of a segment or snapshot; open it by itself"
+                    "it is not named like a segment or snapshot; open it directly"
                 }
                 _ => return,
             }

@@ -51,7 +51,7 @@ impl<'a> Frame<'a> {
             return Err(refused(format!("an LZ4 frame with the flags {flags:#04x}")));
         }
         if flags & INDEPENDENT == 0 {
-            return Err(refused("LZ4 blocks that build on those before, which Kafka does not read"));
+            return Err(refused("dependent LZ4 blocks, which Kafka does not support"));
         }
         let most = match size {
             0x40 => 64 << 10,
@@ -65,7 +65,7 @@ impl<'a> Frame<'a> {
         }
         let checksum = XxHash32::oneshot(0, c.since(start)).to_le_bytes();
         if checksum.get(1) != Some(&byte(&mut c)?) {
-            return Err(refused("the checksum of the LZ4 frame's beginning differs"));
+            return Err(refused("wrong checksum in the LZ4 frame header"));
         }
         Ok(Self {
             left: c,
@@ -90,11 +90,11 @@ impl<'a> Frame<'a> {
         }
         if length > self.most {
             let most = self.most;
-            return Err(refused(format!("an LZ4 block of {length} bytes where {most} are the most")));
+            return Err(refused(format!("an LZ4 block of {length} bytes exceeds the limit of {most}")));
         }
         let bytes = self.left.take(length).map_err(refused)?;
         if self.has_checksums && little(&mut self.left)? != XxHash32::oneshot(0, bytes) {
-            return Err(refused("the checksum of an LZ4 block differs"));
+            return Err(refused("wrong checksum in an LZ4 block"));
         }
         if is_stored {
             self.block.clear();

@@ -45,10 +45,10 @@ pub(super) fn problem(storage: &Files, folder: &Path, path: &Path, name: &str) -
         base.map(segment_name)
     };
     let Some(right) = right else {
-        let words = format!("{name} has a name without the offset that Kafka looks for in it");
+        let words = format!("{name} is not named after its offset, as Kafka requires");
         let segment = Some(path).filter(|_| name.ends_with(".log")).and_then(|path| segment_in(storage, folder, path));
         let step = match segment {
-            Some((_, right)) => format!("name it {right}: it is that segment of the log"),
+            Some((_, right)) => format!("rename it to {right}: it is that segment of the log"),
             None => "move it out of the directory, and keep it".to_owned(),
         };
         let problem = Problem::new(Code::MisnamedFile, Place::file(path), words);
@@ -56,10 +56,10 @@ pub(super) fn problem(storage: &Files, folder: &Path, path: &Path, name: &str) -
     };
     let taken = name.ends_with(".log") || name.ends_with(".checkpoint");
     (taken && name != right && !storage.is_file(&folder.join(&right))).then(|| {
-        let words = format!("{name} should be {right}, which Kafka then does not find");
+        let words = format!("{name} should be named {right}, so Kafka does not find it");
         Problem::new(Code::MisnamedFile, Place::file(path), words)
             .severity(Severity::Warning)
-            .kafka("goes on without what is in it")
+            .kafka("starts without its records")
             .step(format!("name it {right}"))
     })
 }
@@ -97,14 +97,14 @@ pub(super) fn renamed(storage: &Files, folder: &Path) -> Option<Problem> {
     if !storage.is_file(&log_dir.join("meta.properties")) || storage.is_dir(&log_dir.join(METADATA_FOLDER)) {
         return None;
     }
-    let words = format!("the metadata directory is named {}, and Kafka looks for {METADATA_FOLDER}", name.display());
+    let words = format!("the metadata directory is named {}, but Kafka looks for {METADATA_FOLDER}", name.display());
     let problem = Problem::new(Code::MisnamedFile, Place::file(folder), words);
-    let step = format!("name it {METADATA_FOLDER}, and do not delete it: it is the metadata of this node");
+    let step = format!("rename it to {METADATA_FOLDER}, and do not delete it: it is the metadata of this node");
     Some(problem.kafka("refuses to start as a broker, and as a controller begins an empty log").step(step))
 }
 
 /// What Kafka does with a segment that waits to take the place of others.
-pub(crate) const SWAPS: &str = "takes it at start for the segment of that offset, and deletes those that it covers";
+pub(crate) const SWAPS: &str = "swaps it in at start, and deletes the segments that it covers";
 
 /// Segments that are about to take the place of others, among the files of a directory.
 // Kafka: LogLoader.load. One that begins at a file that was being cleaned, or after it, is deleted.
@@ -122,7 +122,7 @@ pub(super) fn swapped<'p>(folder: &Path, paths: impl Iterator<Item = &'p Path> +
         let Some(base) = ends(path, ".swap").filter(|base| cleaned.is_none_or(|c| *base < c)) else {
             continue;
         };
-        let words = format!("a segment from offset {base} waits to take the place of others, as only topics have them");
+        let words = format!("a swap segment from offset {base} is pending, which only happens in data topics");
         problems.push(
             Problem::new(Code::MisnamedFile, Place::file(path), words)
                 .severity(Severity::Warning)

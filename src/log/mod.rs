@@ -162,9 +162,9 @@ pub struct IgnoredFile {
 
 impl IgnoredFile {
     /// Why a snapshot is passed over that ends behind the moment for which the others were chosen.
-    const LATER: &str = "later than the moment asked for";
+    const LATER: &str = "later than the requested time or offset";
     /// The same when a later moment is looked at since.
-    const LED_TO: &str = "an older one and the log lead to the same state";
+    const LED_TO: &str = "an older one and the log give the same state";
 
     /// Says it anew for another moment.
     fn seen_from(&mut self, until: Option<Offset>) {

@@ -64,9 +64,9 @@ impl Moment {
     /// That nothing in reach is as early as this.
     pub(super) fn too_early(self, path: &Path, earliest: Option<Offset>) -> Error {
         let reach = match earliest {
-            Some(offset) => format!("the earliest available state is that of offset {offset}"),
-            None => "no state is in reach".to_owned(),
+            Some(offset) => format!("the earliest available state is at offset {offset}"),
+            None => "no state is available".to_owned(),
         };
-        Error::new(ErrorKind::OutOfReach(format!("{self} cannot be asked: {reach}")), Place::file(path))
+        Error::new(ErrorKind::OutOfReach(format!("{self} is not available: {reach}")), Place::file(path))
     }
 }

@@ -166,8 +166,7 @@ const NO_OP: [u8; 2] = [1, 20];
 fn too_much(entry: &Entry, place: Place, size: usize) -> Problem {
     let left = (size as u64).saturating_sub(entry.position.0);
     let words = format!(
-        "the last {left} bytes are not read: with the rest of the archive they would take more memory than one of \
-         this size may; unpack it and open the directory"
+        "the last {left} bytes are not read: the archive exceeds the memory limit; unpack it and open the directory"
     );
     let lost = Lost { records: None, offsets: None, bytes: Some(left) };
     Problem::new(Code::BatchTooLarge, place.offset(entry.base_offset), words).lost(lost).kafka("has no such limit")
@@ -182,7 +181,7 @@ fn search_tail(bytes: &[u8], at: usize, scan: &mut Scan) {
     // A batch that goes on behind another one is not cut: its length is wrong.
     if let (Tail::Cut { .. }, Some(first)) = (&scan.tail, scan.resync.batches.first()) {
         scan.tail =
-            Tail::Other(format!("more bytes announced than are left, and a batch begins at byte {}", first.position));
+            Tail::Other(format!("the declared length exceeds the file, and a batch begins at byte {}", first.position));
     }
 }
 
@@ -226,10 +225,10 @@ fn step(rest: &[u8], buffer: BufferId, before: Option<&Entry>) -> Step {
     }
     let expected = before.filter(|e| e.is_trusted()).map(Entry::next_offset);
     if magic != 2 || offset.0 < 0 || expected.is_some_and(|e| e != offset) {
-        return Step::Tail(Tail::Other(format!("{length} bytes announced, {} left, at offset {offset}", rest.len())));
+        return Step::Tail(Tail::Other(format!("{length} bytes declared, {} left, at offset {offset}", rest.len())));
     }
     match overlong(rest, buffer) {
-        Some(end) => Step::Tail(Tail::Other(format!("{length} bytes announced, and its records end after {end}"))),
+        Some(end) => Step::Tail(Tail::Other(format!("{length} bytes declared, but its records end after {end}"))),
         None => Step::Tail(cut(rest, buffer, before)),
     }
 }
@@ -299,7 +298,7 @@ fn whole_records(rest: &[u8], buffer: BufferId) -> u64 {
     records.map_while(Result::ok).count() as u64
 }
 
-const CUTS: &str = "cuts the segment here and deletes all later segments";
+const CUTS: &str = "truncates the segment here and deletes all later segments";
 
 fn entry(
     whole: &[u8],
@@ -412,7 +411,7 @@ pub(crate) fn tail_problem(
         Tail::Zero if scan.read_to.0 == 0 => Problem::new(
             Code::ZeroTail,
             place,
-            format!("all of it is zero bytes ({bytes}): what was written to it is lost"),
+            format!("the file contains only zeros ({bytes}): its data is lost"),
         )
         .severity(Severity::Error),
         Tail::Zero => {
@@ -428,7 +427,7 @@ pub(crate) fn tail_problem(
                 Some(missing) => format!("{bytes} of {} bytes are there", bytes.saturating_add(*missing)),
                 None => counted(bytes, "byte of it is there", "bytes of it are there"),
             };
-            let mut summary = format!("the last batch is cut: {there}");
+            let mut summary = format!("the last batch is incomplete: {there}");
             match lost.offsets {
                 Some((first, last)) if first == last => summary.push_str(&format!(", offset {first} is lost")),
                 Some((first, last)) => summary.push_str(&format!(", offsets {first} to {last} are lost")),
@@ -443,7 +442,7 @@ pub(crate) fn tail_problem(
                 summary.push_str(&format!("; {records} whole, and {applied}"));
             }
             if grows {
-                summary.push_str("; a copy of a running node may end so");
+                summary.push_str("; this is normal in a copy of a running node");
             }
             let mut problem = Problem::new(Code::CutBatch, place, summary);
             if let Some((base, epoch)) = base_offset.zip(*epoch) {
@@ -477,9 +476,9 @@ pub(crate) fn tail_problem(
         }
     };
     let kafka = if last {
-        "cuts the segment here at start"
+        "truncates the segment here at start"
     } else {
-        "cuts the segment here at start and deletes all later segments"
+        "truncates the segment here at start and deletes all later segments"
     };
     let problem = problem.lost(lost).kafka(kafka);
     Some(if last { problem } else { problem.severity(Severity::Error) })
@@ -497,8 +496,8 @@ fn resync_words(found: &Resync, applied: bool) -> (String, Option<Offset>) {
     };
     let applied = if applied { "applied" } else { "not applied" };
     let batches = match found.count {
-        1 => format!("a batch with a right CRC, {applied}, is"),
-        n => format!("{n} batches with a right CRC, {applied}, are"),
+        1 => format!("a batch with a valid CRC, {applied}, is"),
+        n => format!("{n} batches with a valid CRC, {applied}, are"),
     };
     let more = if found.count > found.batches.len() as u64 { " and more" } else { "" };
     let words = format!(

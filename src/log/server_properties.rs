@@ -30,7 +30,7 @@ impl ServerProperties {
         let io = |error| Error::new(ErrorKind::Io(error), Place::file(path));
         // Opening a pipe would wait for a writer for ever.
         if !path.metadata().map_err(io)?.is_file() {
-            return Err(io(std::io::Error::other("no regular file")));
+            return Err(io(std::io::Error::other("not a regular file")));
         }
         let mut bytes = Vec::new();
         let file = std::fs::File::open(path).map_err(io)?;

@@ -178,7 +178,7 @@ fn topic_id(storage: &Files, folder: &Path, problems: &mut Problems) -> Option<P
     let file = read(storage, &path, problems, partition_metadata)?;
     if file.topic_id != METADATA_TOPIC {
         let words =
-            format!("partition.metadata has the topic id {}, which is not that of the metadata topic", file.topic_id);
+            format!("partition.metadata has the topic id {}, which is not the metadata topic's id", file.topic_id);
         problems.push(
             Problem::new(Code::SideFileMismatch, Place::file(path.as_path()), words)
                 .severity(Severity::Error)
@@ -224,7 +224,7 @@ fn read<T>(
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             problems.push(match unread {
                 Unread::Denied(denied) => Problem::denied(path, &denied),
-                Unread::Bad(what) => refused(path, format!("{name} does not read: {what}")),
+                Unread::Bad(what) => refused(path, format!("{name} cannot be parsed: {what}")),
             });
             None
         }
@@ -244,7 +244,7 @@ fn refused(path: &Path, words: String) -> Problem {
             .step_when(Step::ALONE, "move quorum-state away, then start this node"),
         "meta.properties" => problem.step(IDENTITY),
         "bootstrap.checkpoint" => {
-            problem.step("delete bootstrap.checkpoint: it counts only for a cluster without records")
+            problem.step("delete bootstrap.checkpoint: it matters only for a cluster without records")
         }
         _ => problem.step(format!("delete {name}: Kafka writes a new one")),
     }
@@ -307,11 +307,11 @@ fn unusable(file: &MetaProperties) -> Problems {
     let mut problems = Problems::default();
     // That of version 1 does not read without it.
     if file.node_id.is_none() {
-        let words = "meta.properties of version 0 does not name the node with broker.id";
+        let words = "meta.properties (version 0) has no broker.id";
         problems.push(refused(&file.path, words.to_owned()));
     }
     if file.cluster_id.is_none() {
-        let words = "meta.properties does not name the cluster";
+        let words = "meta.properties has no cluster.id";
         problems.push(refused(&file.path, words.to_owned()));
     }
     if let Some(id) = file.directory_id.filter(Uuid::is_reserved) {
@@ -322,8 +322,8 @@ fn unusable(file: &MetaProperties) -> Problems {
 }
 
 /// What to do without a readable `meta.properties`.
-const IDENTITY: &str = "write meta.properties again: version=1, node.id, cluster.id and directory.id, as the node's other \
-                        log directories and its registration have them";
+const IDENTITY: &str = "recreate meta.properties with version=1, and take node.id, cluster.id and directory.id from \
+     the node's registration and other log directories";
 
 /// What is said of a small file without a byte.
 pub(crate) const EMPTY: &str = "it is empty (0 bytes)";
@@ -344,7 +344,7 @@ fn meta_properties(path: Arc<Path>, bytes: &[u8]) -> Parsed<MetaProperties> {
     let all = properties(text)?;
     // Kafka: KafkaRaftServer.initializeLogDirs, "node ID not found".
     if all.is_empty() {
-        return Err("no key is in it".into());
+        return Err("it has no keys".into());
     }
     let version = match all.get("version") {
         None => 0,
@@ -386,7 +386,7 @@ fn quorum_state(path: Arc<Path>, bytes: &[u8]) -> Parsed<QuorumState> {
     let mut values = serde_json::Deserializer::from_slice(line).into_iter::<Value>();
     let json = values.next().ok_or("its first line is empty")?;
     let json = json.map_err(|e| e.to_string())?;
-    let missing = |name: &str| format!("{name} is missing, or of another type");
+    let missing = |name: &str| format!("{name} is missing or has the wrong type");
     let whole = |name: &str| {
         let value = json.get(name).and_then(Value::as_i64);
         value.ok_or_else(|| missing(name))
@@ -397,7 +397,7 @@ fn quorum_state(path: Arc<Path>, bytes: &[u8]) -> Parsed<QuorumState> {
     };
     let small = |name: &str| {
         let value = whole(name)?;
-        i32::try_from(value).map_err(|_| format!("{name} {value} is beyond its range"))
+        i32::try_from(value).map_err(|_| format!("{name} {value} is out of range"))
     };
     let data_version = whole("data_version")?;
     let (mut voted_directory_id, mut current_voters) = (None, None);
@@ -420,7 +420,7 @@ fn quorum_state(path: Arc<Path>, bytes: &[u8]) -> Parsed<QuorumState> {
     let leader_id = NodeId(small("leaderId")?);
     // Kafka: ElectionState.withElectedLeader.
     if leader_id.0 < -1 {
-        return Err(format!("leaderId {leader_id} is none"));
+        return Err(format!("leaderId {leader_id} is invalid"));
     }
     Ok(QuorumState {
         path,
@@ -474,7 +474,7 @@ fn leader_epochs(path: Arc<Path>, bytes: &[u8]) -> Parsed<LeaderEpochs> {
         entries.push(entry);
     }
     if found != count {
-        return Err(format!("{count} entries announced, {found} found"));
+        return Err(format!("{count} entries declared, {found} found"));
     }
     Ok(LeaderEpochs { path, entries })
 }
@@ -498,7 +498,7 @@ fn partition_metadata(path: Arc<Path>, bytes: &[u8]) -> Parsed<PartitionMetadata
         let line = lines.next().and_then(|line| line.split_once(':'));
         let value = line.and_then(|(_, rest)| rest.strip_prefix(is_space));
         let value = value.map(|rest| rest.trim_start_matches(is_space));
-        value.ok_or_else(|| format!("the line of {name} is missing, or not as Kafka writes it"))
+        value.ok_or_else(|| format!("the {name} line is missing or malformed"))
     };
     let version = number(field("version")?, "version")?;
     if version < 0 {

@@ -278,7 +278,7 @@ impl<'a> Batch<'a> {
         let problem = Problem::new(code, place, words);
         // Kafka: RecordsIterator reads as many records as are counted, and wants one at least.
         if leftover && fault.index > 0 {
-            return problem.kafka("reads the records that are counted, and no further");
+            return problem.kafka("reads only the declared number of records");
         }
         problem.lost(lost).kafka("its Raft reader stops at this batch")
     }
@@ -332,7 +332,7 @@ impl<'a> Batch<'a> {
                 Problem::new(
                     Code::RecordCountMismatch,
                     self.place(),
-                    format!("{} records announced for {spanned} offsets", self.header.count),
+                    format!("{} records declared for {spanned} offsets", self.header.count),
                 )
                 .values(spanned.to_string(), self.header.count.to_string())
                 .kafka("opens the log without an error, and uses the header"),

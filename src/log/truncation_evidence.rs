@@ -72,7 +72,7 @@ impl Traces {
         };
         let kafka = match segments {
             _ if is_gone => {
-                "silently starts an empty cluster, and puts all topic partitions aside as strays".to_owned()
+                "silently starts an empty cluster, and treats all topic partitions as strays".to_owned()
             }
             [] => format!("silently begins an empty log at offset {end}"),
             _ => "silently opens what is there, and forgets that there was more".to_owned(),
@@ -105,7 +105,7 @@ impl Traces {
         }
         let index = self.index.filter(|(base, _)| *base >= end && !bases.clone().any(|b| b == *base));
         if let Some((base, file)) = index {
-            let words = format!("the segment that begins at offset {base} is missing, and its index is there");
+            let words = format!("the segment that begins at offset {base} is missing, but its index is there");
             return tell(&file, words, None);
         }
         let quorum = beside.quorum_state.as_ref().map(|file| &file.path);

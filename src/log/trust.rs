@@ -164,7 +164,7 @@ impl Log {
         match self.options.trust {
             Trust::Checked => self.base_words.clone(),
             Trust::Untrusted => Some(match self.untrusted_applied() {
-                0 => "untrusted: nothing is applied that is not trusted".to_owned(),
+                0 => "untrusted: no damaged batch needed to be applied".to_owned(),
                 1 => "untrusted: 1 batch is applied although it failed its checks".to_owned(),
                 n => format!("untrusted: {n} batches are applied although they failed their checks"),
             }),
@@ -174,14 +174,14 @@ impl Log {
 
     fn kafka_words(&self) -> String {
         let mut words = match &self.kafka_cut {
-            None => "it leaves the log whole".to_owned(),
+            None => "it leaves the log intact".to_owned(),
             Some(cut) => {
                 let later = match cut.segments {
                     0 => String::new(),
                     1 => " and deletes the later segment".to_owned(),
                     n => format!(" and deletes {n} later segments"),
                 };
-                format!("it cuts the log at {}{later}", cut.place)
+                format!("it truncates the log at {}{later}", cut.place)
             }
         };
         let is_ahead = |(code, ..): (Code, _, _)| code == Code::SnapshotAhead;

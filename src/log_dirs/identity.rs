@@ -153,7 +153,7 @@ pub(super) fn ensemble(
             problems.push(
                 Problem::new(Code::IdentityMismatch, Place::file(path.as_path()), words)
                     .against(Place::file(other), "the other one")
-                    .kafka("refuses to start: the metadata log may be in metadata.log.dir alone"),
+                    .kafka("refuses to start: the metadata log is allowed only in metadata.log.dir"),
             );
         }
         let properties = match &dir.identity {
@@ -170,12 +170,12 @@ pub(super) fn ensemble(
                 continue;
             }
             Err(NoIdentity::Unread(why)) => {
-                let words = format!("meta.properties was not looked into: {why}");
+                let words = format!("meta.properties was not read: {why}");
                 problems.push(Problem::new(Code::UnreadDirectory, at(dir), words));
                 continue;
             }
             Err(NoIdentity::Bad(what)) => {
-                let words = format!("meta.properties does not read: {what}");
+                let words = format!("meta.properties cannot be parsed: {what}");
                 problems.push(
                     Problem::new(Code::BadSideFile, at(dir), words)
                         .severity(Severity::Error)
@@ -191,13 +191,13 @@ pub(super) fn ensemble(
         };
         match (cluster, properties.cluster_id.as_deref()) {
             (Some(expected), Some(found)) if expected != found => {
-                mismatch("is of another cluster", format!("cluster.id {expected}"), format!("cluster.id {found}"))
+                mismatch("belongs to another cluster", format!("cluster.id {expected}"), format!("cluster.id {found}"))
             }
             _ => {}
         }
         match (given, dir.node()) {
             (Some(expected), Some(found)) if expected != found => {
-                mismatch("is of another node", format!("node.id {expected}"), format!("node.id {found}"))
+                mismatch("belongs to another node", format!("node.id {expected}"), format!("node.id {found}"))
             }
             _ => {}
         }
@@ -230,7 +230,7 @@ pub(super) fn repeated_ids(dirs: &[LogDir], nodes: &[Option<i32>], problems: &mu
             refusing.push(of);
             REFUSES
         } else {
-            "does not let the second broker register: a directory is of one broker"
+            "refuses the second broker's registration: a directory belongs to one broker"
         };
         let words = format!("two log directories have the directory.id {id}: one began as a copy of the other");
         problems.push(
@@ -280,8 +280,8 @@ pub(super) fn registration(
                 Problem::new(Code::UnregisteredNode, at(first), words)
                     .values(known_nodes(image), format!("node.id {node}"))
                     .kafka(
-                        "refuses to start when node.id of server.properties is another one; else \
-                         registers it as a new node",
+                        "refuses to start if server.properties has a different node.id; otherwise registers it as a \
+                         new node",
                     ),
             );
         }
@@ -313,18 +313,17 @@ pub(super) fn registration(
             n => format!("{} replicas are", Thousands(n)),
         };
         let words = format!(
-            "directory {id} of broker {node} is none of these log directories; {replicas} assigned \
-                             to it"
+            "directory {id} of broker {node} is not among these log directories; {replicas} assigned to it"
         );
         let problem = Problem::new(Code::AbsentDirectory, Place::default(), words).kafka(
-            "leaves its replicas offline while it is in log.dirs and fails; once it is not in log.dirs any more, \
-             creates them again in the others",
+            "keeps its replicas offline while the failed directory is in log.dirs; once it is removed from log.dirs, \
+             recreates them in the others",
         );
         let last = elsewhere.map(|elsewhere| listed(&elsewhere.last_copies)).filter(|last| !last.is_empty());
         problems.push(match last {
             Some(last) => problem
                 .severity(Severity::Error)
-                .step(format!("do not start this broker without that disk: nobody else has all records of {last}")),
+                .step(format!("do not start this broker without that disk: no other replica has all records of {last}")),
             None => problem,
         });
     }

@@ -314,7 +314,8 @@ pub fn log_dirs(path: &Path, options: &Options) -> Result<Vec<PathBuf>> {
     let names: Vec<_> = names.filter(|name| name != "lost+found").collect();
     let is_strange = names.iter().all(|name| FolderName::parse(name) == FolderName::Unexpected);
     if below == Below::Other && is_strange && !names.is_empty() {
-        let words = "no log directory is here or below: one has a meta.properties, and directories of partitions";
+        let words = "found no log directory here or below; a log directory has a meta.properties and partition \
+                     directories";
         return Err(Error::io(std::io::Error::other(words), path));
     }
     Ok(vec![path.into()])

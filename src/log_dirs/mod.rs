@@ -115,7 +115,7 @@ pub fn survey(log_dirs: Vec<LogDir>, known: Option<&Known>, node: Option<i32>) -
         for (dir, folders) in dirs.iter().zip(&judged.folders) {
             for path in &dir.misnamed {
                 let file = path.file_name().unwrap_or_default().display();
-                let words = format!("the name of {file} lacks the offset that Kafka reads in it");
+                let words = format!("{file} is not named after its offset, as Kafka requires");
                 problems.push(
                     Problem::new(Code::MisnamedFile, Place::file(path.as_path()), words)
                         .kafka("refuses to start while it is there"),
@@ -123,12 +123,12 @@ pub fn survey(log_dirs: Vec<LogDir>, known: Option<&Known>, node: Option<i32>) -
             }
             for name in &dir.unexpected {
                 let place = Place::file(dir.path.join(&**name).as_path());
-                let words = format!("the directory {name} is not that of a partition");
+                let words = format!("{name} is not a partition directory");
                 let problem =
                     Problem::new(Code::UnexpectedDirectory, place, words).kafka("refuses to start while it is there");
                 problems.push(match name.starts_with(name::METADATA) && dir.metadata.is_none() {
                     true => problem
-                        .step("do not delete it: by its name it is the metadata log. Name it __cluster_metadata-0"),
+                        .step("do not delete it: it looks like the metadata log. Rename it to __cluster_metadata-0"),
                     false => problem,
                 });
             }

@@ -23,8 +23,8 @@ fn since(origin: Option<&Origin>) -> String {
     }
 }
 
-const ASIDE: &str = "renames it to -stray at start and serves nothing of it (releases before 3.7 may delete \
-                     it): copy it first when its data matters";
+const ASIDE: &str = "renames it to -stray at start and does not serve it (releases before 3.7 may delete it): copy it \
+     first if its data matters";
 
 /// The one problem of a node whose directories are of several topics, none of which the metadata has or had: the
 /// metadata is that of another cluster, or of one that was formatted anew.
@@ -54,20 +54,19 @@ pub(super) fn foreign(node: i32, dirs: &[&LogDir], judged: &[Vec<Judgement>], kn
     };
     let words = format!(
         "none of the {} partition directories of broker {node}, of {} topics, is known to this metadata, {has}: it \
-         is of another cluster, or of a new one",
+         belongs to a different or newly formatted cluster",
         Thousands(count),
         Thousands(topics.len() as u64)
     );
     let place = dirs.first().map(|dir| Place::file(&*dir.path));
     let problem = Problem::new(Code::ForeignMetadata, place.unwrap_or_default(), words);
     Some(problem.kafka(ASIDE_ALL).step(
-        "Do not start this broker. Find the metadata that its data belongs to: the controllers were formatted \
-         again, or the broker was given the addresses of other ones.",
+        "Do not start this broker. Find the metadata that its data belongs to: the controllers were formatted again, \
+         or the broker points at the wrong controllers.",
     ))
 }
 
-const ASIDE_ALL: &str = "renames all of them to -stray at start and serves nothing of them (releases before 3.7 \
-                         may delete them)";
+const ASIDE_ALL: &str = "renames all of them to -stray at start and does not serve them (releases before 3.7 may delete them)";
 
 /// The problem of a directory; none when all is well.
 pub(super) fn folder(
@@ -88,8 +87,8 @@ pub(super) fn folder(
     let told = match judged.class {
         Class::Right | Class::Future | Class::Delete | Class::Unjudged => return None,
         Class::Stray => {
-            problem(Code::StrayDirectory, format!("a broker put partition {partition} of topic {topic} aside"))
-                .kafka("leaves it for ever: delete it when nobody needs its data")
+            problem(Code::StrayDirectory, format!("a broker renamed partition {partition} of topic {topic} to -stray"))
+                .kafka("never deletes it: delete it yourself if nobody needs its data")
         }
         Class::Recreated => {
             let image = known.map(|known| known.state.image());
@@ -105,7 +104,7 @@ pub(super) fn folder(
                 since(origin.as_ref())
             });
             let words = format!(
-                "the data in {} is of {gone}; the topic that has the name now was created {}",
+                "the data in {} belongs to {gone}; the topic that has the name now was created {}",
                 found.name,
                 created.unwrap_or_default()
             );
@@ -122,16 +121,16 @@ pub(super) fn folder(
             let gone = known.and_then(|known| known.removed(id));
             let words = match gone {
                 Some(gone) => {
-                    format!("{} is of topic {}, which was deleted {}", found.name, gone.name, since(gone.by.as_ref()))
+                    format!("{} belongs to topic {}, which was deleted {}", found.name, gone.name, since(gone.by.as_ref()))
                 }
                 None if known.is_some_and(Known::is_whole) => format!(
-                    "{} is of a topic that this cluster never had (id {id}): it is of another cluster, or newer than \
-                     this copy",
+                    "{} belongs to a topic that this cluster never had (id {id}): it is from another cluster, or \
+                     newer than this copy",
                     found.name
                 ),
                 None => format!(
-                    "{} is of an unknown topic (id {id}): it was deleted in records that are not here, or is newer than \
-                     this copy, or of another cluster",
+                    "{} belongs to an unknown topic (id {id}): it was deleted in records that are not here, or is \
+                     newer than this copy, or from another cluster",
                     found.name
                 ),
             };
@@ -153,7 +152,7 @@ pub(super) fn folder(
         }
         Class::NoTopicId => {
             let guess = match wanted {
-                Some(id) => format!("; by its name its topic id is {id}, which is a guess"),
+                Some(id) => format!("; judging by its name, its topic id is probably {id}"),
                 None => String::new(),
             };
             problem(Code::NoTopicId, format!("{} has no partition.metadata{guess}", found.name)).kafka(ASIDE)
@@ -163,7 +162,7 @@ pub(super) fn folder(
                 TopicId::Bad(why) => why,
                 _ => "",
             };
-            problem(Code::BadSideFile, format!("partition.metadata of {} does not read: {why}", found.name))
+            problem(Code::BadSideFile, format!("partition.metadata of {} cannot be parsed: {why}", found.name))
                 .severity(Severity::Error)
                 .kafka("treats the whole log directory as failed, with all its replicas, or refuses to start")
         }
@@ -172,7 +171,7 @@ pub(super) fn folder(
                 TopicId::Unread(why) => why,
                 _ => "",
             };
-            problem(Code::UnreadDirectory, format!("{} was not looked into: {why}", found.name))
+            problem(Code::UnreadDirectory, format!("{} was not read: {why}", found.name))
         }
         Class::Misnamed => {
             let image = known.map(|known| known.state.image());
@@ -203,7 +202,7 @@ pub(super) fn folder(
     let is_unwanted =
         matches!(judged.class, Class::Recreated | Class::UnknownTopic | Class::UnknownPartition | Class::NotAReplica);
     Some(match known.and_then(Known::missing).filter(|_| is_unwanted) {
-        Some(missing) => told.because(missing.place.clone(), "what the metadata says of it may be missing"),
+        Some(missing) => told.because(missing.place.clone(), "its metadata records may be missing"),
         None => told,
     })
 }
@@ -240,31 +239,31 @@ pub fn missing<'a>(node: i32, missing: impl IntoIterator<Item = &'a Missing>, pr
         };
         let problem = Problem::new(Code::MissingReplica, Place::default(), words);
         problems.push(match refill {
-            Refill::Copied => problem.kafka("creates missing replicas again and copies their data from the leaders"),
+            Refill::Copied => problem.kafka("recreates missing replicas and copies their data from the leaders"),
             Refill::Later(_) => {
-                problem.kafka("creates missing replicas again and copies their data once another broker leads")
+                problem.kafka("recreates missing replicas and copies their data once another broker leads")
             }
             Refill::Raced(_, Cause::CleanShutdown) => problem
                 .severity(Severity::Error)
                 .kafka(
-                    "creates missing replicas again and empty, and takes them for complete, since the broker was shut \
-                     down in an orderly way: when it starts first it is elected, and the others drop what they have",
+                    "recreates missing replicas empty, and treats them as complete because the shutdown was clean. If \
+                     this broker starts first it is elected, and the others truncate their data",
                 )
                 .step(
                     "Start the brokers that have the data first, and this one once they lead. Delete \
-                     .kafka_cleanshutdown in its log directories before: then the controller does not treat it as \
+                     .kafka_cleanshutdown in its log directories first, so that the controller does not treat it as \
                      complete.",
                 ),
             Refill::Raced(_, Cause::UncleanElection) => problem
                 .severity(Severity::Error)
                 .kafka(
-                    "creates missing replicas again and empty. When the broker starts first it is elected, as \
-                     unclean.leader.election.enable lets it, and the others drop what they have",
+                    "recreates missing replicas empty. If this broker starts first, unclean.leader.election.enable \
+                     lets it be elected, and the others truncate their data",
                 )
                 .step("Start the brokers that have the data first, and this one once they lead."),
             Refill::Lost => problem.severity(Severity::Error).kafka(
-                "creates missing replicas again and empty. No other replica is in sync with these, so what they \
-                 held is lost unless their directories come back first",
+                "recreates missing replicas empty. No other replica is in sync, so their data is lost unless you \
+                 restore the directories first",
             ),
         });
     }
@@ -281,8 +280,8 @@ fn still_there(node: i32, missing: &Missing, path: &Path, suffix: Suffix) -> Pro
         }
     );
     let kafka = match suffix {
-        Suffix::Delete => "deletes it at the next start, and creates the replica again, empty",
-        Suffix::Stray | Suffix::Future => "leaves it alone, and creates the replica again, empty",
+        Suffix::Delete => "deletes it at the next start, and recreates the replica empty",
+        Suffix::Stray | Suffix::Future => "leaves it alone, and recreates the replica empty",
     };
     let problem = Problem::new(Code::MissingReplica, Place::file(path), words);
     let step = format!("before this broker starts, save a copy of the directory, and rename it to {name}");

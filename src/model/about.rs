@@ -161,7 +161,7 @@ impl<'l> TopicNames<'l> {
     }
 
     /// What a control record of an epoch is about.
-    #[deny(clippy::wildcard_enum_match_arm, reason = "a new record is to be thought of")]
+    #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
     pub fn of_control(&self, record: &ControlRecord<'l>, epoch: Epoch) -> About<'l> {
         match record {
             ControlRecord::LeaderChange(change) => {
@@ -178,7 +178,7 @@ impl<'l> TopicNames<'l> {
     }
 
     /// What a metadata record is about.
-    #[deny(clippy::wildcard_enum_match_arm, reason = "a new record is to be thought of")]
+    #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
     pub fn of_record(&self, record: &MetadataRecord<'l>) -> About<'l> {
         use MetadataRecord as R;
         let owned = |id: Id, whose: Text<'l>| About { whose: Some(whose.to_str()), ..self.about(id) };

@@ -17,7 +17,7 @@ pub struct ObjectChange<'a> {
 }
 
 /// Hands on what a change did, the object that the record is about first.
-#[deny(clippy::wildcard_enum_match_arm, reason = "a new change is to be thought of")]
+#[deny(clippy::wildcard_enum_match_arm, reason = "every kind of change must be handled")]
 pub fn changes<'a>(change: &'a Change, records: Records<'a>, each: &mut dyn FnMut(ObjectChange<'a>)) {
     let mut own = |id: Id, before: Option<Part<'a>>, after: Option<Part<'a>>| {
         each(ObjectChange { id, before, after, is_side_effect: false });

@@ -48,11 +48,11 @@ kinds! {
     Provenance "provenance" "provenance" "where the state ends" quorum::PROVENANCE;
     Feature "feature" "features" "finalized features" features::FEATURE;
     Broker "broker" "brokers" "registered brokers" brokers::BROKER;
-    Controller "controller" "controllers" "registered controllers, decommissioned ones among them" brokers::CONTROLLER;
-    Topic "topic" "topics" "topics, also those that lost their name to another one" topics::TOPIC;
+    Controller "controller" "controllers" "registered controllers, including decommissioned ones" brokers::CONTROLLER;
+    Topic "topic" "topics" "topics, including any whose name another topic has taken" topics::TOPIC;
     Partition "partition" "partitions" "partitions of all topics" topics::PARTITION;
-    Config "config" "configs" "dynamic configs, one key a row" configs::CONFIG;
-    Quota "quota" "quotas" "client quotas, one key a row" configs::QUOTA;
+    Config "config" "configs" "dynamic configs, one key per row" configs::CONFIG;
+    Quota "quota" "quotas" "client quotas, one key per row" configs::QUOTA;
     ProducerIds "producer-ids" "producer-ids" "the next producer id" configs::PRODUCER_IDS;
     Acl "acl" "acls" "access control entries" security::ACL;
     Scram "scram" "scram" "SCRAM credentials" security::SCRAM;
@@ -60,8 +60,8 @@ kinds! {
     Voter "voter" "voters" "voters of a dynamic quorum" quorum::VOTER;
     EpochLeader "epoch-leader" "epoch-leaders" "leaders of the metadata log by epoch" quorum::EPOCH_LEADER;
     ZkMigration "zk-migration" "zk-migration" "the state of the ZooKeeper migration" quorum::ZK_MIGRATION;
-    StaticConfig "static-config" "static-configs" "what brokers reported of their configuration files" configs::STATIC_CONFIG;
-    EffectiveConfig "effective-config" "effective-configs" "configs in force on each broker, and where they are set" configs::EFFECTIVE_CONFIG;
+    StaticConfig "static-config" "static-configs" "static configs that brokers reported" configs::STATIC_CONFIG;
+    EffectiveConfig "effective-config" "effective-configs" "effective configs of each broker, and where they are set" configs::EFFECTIVE_CONFIG;
     Transaction "transaction" "transactions" "metadata transactions" files::TRANSACTION;
     File "file" "files" "files that were read or ignored, or are beside the log" files::FILE;
     Problem "problem" "problems" "problems that were found while reading" files::PROBLEM;
@@ -275,7 +275,7 @@ impl Id {
                 }
             }
             Self::StaticConfig(broker, key) => format!("static config {key} of broker {broker}"),
-            Self::EffectiveConfig(broker, key) => format!("config {key} in force on broker {broker}"),
+            Self::EffectiveConfig(broker, key) => format!("effective config {key} of broker {broker}"),
             Self::Quota(entity, key) => format!("{kind} {key} of {}", entity_name(entity)),
             Self::Scram(mechanism, user) => {
                 format!("{} credential of user {user}", ScramMechanism(*mechanism).readable())

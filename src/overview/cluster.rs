@@ -118,7 +118,7 @@ pub(crate) fn features(state: &State) -> Features {
                 format!("not recorded yet: the first leader writes {name} ({level}), from bootstrap.checkpoint").into()
             }
             None if state.open_transaction().is_some() => "not set yet: a transaction is open that may set it".into(),
-            None => "not known: what may set it is missing, or could not be read".into(),
+            None => "unknown: the record that sets it is missing or unreadable".into(),
         }),
     };
     Features {

@@ -65,9 +65,9 @@ fn files(report: &Report) -> Vec<Row> {
     }
     rows.extend(report.snapshot.as_ref().map(|snapshot| {
         let up_to = match snapshot.offset {
-            Some(offset) if offset.0 < 0 => "what `format` wrote, not yet the state of a cluster".to_owned(),
+            Some(offset) if offset.0 < 0 => "bootstrap records, not yet the state of a cluster".to_owned(),
             Some(offset) => format!("up to offset {offset}"),
-            None => "its name does not say up to which offset".to_owned(),
+            None => "its name has no end offset".to_owned(),
         };
         let size = report.files.iter().find(|file| file.path == snapshot.path);
         let size = size.map_or_else(String::new, |file| format!(", {:#}", ByteSize(file.bytes)));
@@ -80,7 +80,7 @@ fn files(report: &Report) -> Vec<Row> {
     }
     rows.extend(report.maybe_uncommitted.as_ref().map(|offsets| {
         let (first, last) = (offsets.first_offset, offsets.last_offset);
-        let words = format!("offsets {first} to {last}: nothing on disk says whether they were committed");
+        let words = format!("offsets {first} to {last}: may be uncommitted (the high watermark is not stored)");
         Row::new("unknown", words)
     }));
     rows.extend(some("--at takes", &report.reachable, |run| {
@@ -110,7 +110,7 @@ fn files(report: &Report) -> Vec<Row> {
         )
     }));
     rows.extend(some("--schema", &report.schemas, |schema| {
-        let overrides = if schema.overrides { ", in place of what is built in" } else { "" };
+        let overrides = if schema.overrides { ", replacing the built-in schema" } else { "" };
         let (first, last) = (schema.first_version, schema.last_version);
         format!("{} ({}) versions {first} to {last}{overrides}", schema.name, schema.api_key)
     }));
@@ -122,8 +122,8 @@ fn quorum(report: &Report) -> Vec<Row> {
     let quorum = &report.quorum;
     let kind = match (quorum.kind, quorum.kraft_version) {
         ("dynamic", Some(level)) => format!("dynamic (kraft.version {level}): the voters are in the log"),
-        ("dynamic", None) => "dynamic, by quorum-state; the records with its voters are missing here".to_owned(),
-        ("unknown", _) => "unknown: the records with its kind and voters are missing here".to_owned(),
+        ("dynamic", None) => "dynamic, according to quorum-state; the voter records are missing here".to_owned(),
+        ("unknown", _) => "unknown: the kraft.version and voter records are missing".to_owned(),
         // Until 4.3 format wrote the same for both.
         _ if report.files.iter().any(|file| file.path.ends_with("bootstrap.checkpoint")) => {
             "unknown: this node has not joined a quorum yet".to_owned()
@@ -132,7 +132,7 @@ fn quorum(report: &Report) -> Vec<Row> {
     };
     let mut rows = vec![Row::new("quorum", kind)];
     if !quorum.static_voters.is_empty() {
-        rows.push(Row::new("voters", format!("{}, as the last leader knew them", listed(&quorum.static_voters))));
+        rows.push(Row::new("voters", format!("{}, according to the last leader", listed(&quorum.static_voters))));
     }
     rows.extend(quorum.leader.as_ref().map(|leader| {
         Row::new("leader", format!("{} of epoch {}{}", leader.id, leader.epoch, since(leader.since.as_ref())))
@@ -207,7 +207,7 @@ fn objects(report: &Report) -> Vec<Row> {
             (partitions.under_replicated, "under-replicated"),
             (partitions.under_min_isr, "under min ISR"),
             (partitions.at_min_isr, "at min ISR"),
-            (partitions.not_preferred_leader, "not led by their first replica"),
+            (partitions.not_preferred_leader, "not led by their preferred replica"),
             (partitions.reassigning, "being reassigned"),
         ];
         let counts = counts.map(|(count, what)| format!("{} {what}", Thousands(count)));

@@ -71,7 +71,7 @@ impl Incomplete {
                 format!("The given schemas describe {them}, but this version of kraftlens does not know what they do")
             }
             [] => format!("To read {them}, add --schema with the kafka-metadata jar of that Kafka"),
-            _ => format!("The given schemas do not have {them}: take the jar of the Kafka that wrote {them}"),
+            _ => format!("The given schemas do not describe {them}: use the jar of the Kafka that wrote {them}"),
         };
         if all_read {
             help.push_str(", or add --assume-compatible");

@@ -56,12 +56,12 @@ fn of_several(clusters: &[Cluster<'_>], is_calm: bool) -> (String, Option<Tone>)
         let is_checked = clusters.iter().flat_map(|cluster| cluster.copies).all(|copy| copy.report().audited);
         let words = match (is_checked, is_calm) {
             (true, true) => "Nothing is wrong with any of them.",
-            (true, false) => "Each by itself is sound.",
+            (true, false) => "None has a problem on its own.",
             (false, _) => "No damage was found.",
         };
         return (format!("{count} are here. {words}"), Some(Tone::Heading));
     };
-    let have = if bad == 1 { "has a problem:" } else { "have problems, above all" };
+    let have = if bad == 1 { "has a problem:" } else { "have problems; the worst is" };
     let name = name(worst.path, worst.furthest);
     let what = match worst.at_odds() {
         Some(bad) => bad.headline.clone(),
@@ -116,7 +116,7 @@ impl<'a> Cluster<'a> {
                 }
             }
             None if is_calm && self.copies.iter().all(|copy| copy.report().audited) => {
-                format!("{} Each copy by itself is sound.", diagnosis.situation.words())
+                format!("{} No copy is damaged.", diagnosis.situation.words())
             }
             None => diagnosis.situation.words(),
         }
@@ -263,7 +263,7 @@ impl<'a> Cluster<'a> {
         let unchecked = self.copies.iter().filter(|copy| !copy.report().audited).count();
         if unchecked > 0 && self.copies.len() > 1 {
             let words =
-                format!("{} for problems of the cluster: `kraftlens audit` does", counted(unchecked, "copy", "copies"));
+                format!("{}; run `kraftlens audit` to check them for cluster problems", counted(unchecked, "copy", "copies"));
             rows.push(noted("not checked", words));
         }
         let more = self.copies.iter().flat_map(|copy| &copy.report().notes);
@@ -348,7 +348,7 @@ fn up_to(report: &Report) -> String {
     match (report.subject.offset, last) {
         (Offset(-1), _) => String::new(),
         (offset, Some(last)) if report.reading.asked_up_to.is_some_and(|asked| asked < last) => {
-            format!(", up to offset {offset} as asked; the log has records up to {last}")
+            format!(", up to offset {offset} as requested; the log has records up to {last}")
         }
         (offset, _) => format!(", up to offset {offset}"),
     }

@@ -188,7 +188,7 @@ pub(crate) fn controllers(tree: &Tree<'_>) -> Vec<ControllerReport> {
             let decommissioned = controller.mark.is_some();
             let since = decommissioned.then(|| tree.note(&Node::Object(Id::Controller(id))).words);
             let note = since.or_else(|| {
-                let words = "ranges open to 32767, yet not decommissioned: nothing says why";
+                let words = "ranges open to 32767, but not decommissioned";
                 open_ranges.then(|| words.to_owned())
             });
             ControllerReport {

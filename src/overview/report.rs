@@ -263,7 +263,7 @@ fn unidentified(state: &State) -> &'static str {
     };
     let code = state.problems().kept().iter().find(is_meta).map(|problem| problem.code);
     match code {
-        Some(Code::NotPermitted) => "you may not read meta.properties",
+        Some(Code::NotPermitted) => "permission denied for meta.properties",
         Some(_) => "meta.properties can't be read",
         None => "no meta.properties",
     }

@@ -143,7 +143,7 @@ impl VoterSource {
         match self {
             Self::Named => "--voters".to_owned(),
             Self::Config(path) => path.display().to_string(),
-            Self::LeaderChange(_) => "as the last leader knew them".to_owned(),
+            Self::LeaderChange(_) => "according to the last leader".to_owned(),
             Self::QuorumState => "quorum-state".to_owned(),
             Self::Nowhere => "not known".to_owned(),
         }

@@ -49,8 +49,8 @@ pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remar
     };
     if let Some(missing) = image.log().missing() {
         let place = &missing.place;
-        let words = format!("records are missing here that may decide otherwise ({place}: {})", missing.summary);
-        add("records-missing", None, words + "; ask a complete copy");
+        let words = format!("missing records may change the answer ({place}: {})", missing.summary);
+        add("records-missing", None, words + "; check a complete copy");
     }
     let at_level = LevelText(cluster.metadata_version.unwrap_or(0));
     if cluster.metadata_version.is_some_and(|level| {
@@ -58,7 +58,7 @@ pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remar
         !(min..=max).contains(&level)
     }) {
         let words =
-            format!("the release of the active controller does not start at the present metadata.version {at_level}");
+            format!("the release of the active controller does not start at the current metadata.version {at_level}");
         add("finalised-out-of-range", image.features().record(METADATA_VERSION), words);
     }
     if cluster.metadata_version.is_some() && !cluster.controllers_count() {
@@ -82,18 +82,18 @@ pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remar
         }
         if is_live(&id) {
             let words = format!(
-                "controller {id} is decommissioned and still a voter: patched Kafka may accept a level that it can't \
+                "controller {id} is decommissioned but still a voter: patched Kafka may accept a level that it can't \
                  read"
             );
             add("decommissioned-voter", record, words);
         }
         if cluster.static_voters.ids.contains(&id) {
-            let words = format!("controller {id} is decommissioned and still in controller.quorum.voters");
+            let words = format!("controller {id} is decommissioned but still in controller.quorum.voters");
             add("decommissioned-static-voter", record, words);
         }
         if controller.ranges.is_empty() {
             let words = format!(
-                "controller {id} is decommissioned and lists no levels, so stock Kafka takes every feature as 0 to 0"
+                "controller {id} is decommissioned and lists no levels, so stock Kafka treats every feature as 0 to 0"
             );
             add("decommissioned-without-levels", record, words);
         }
@@ -112,7 +112,7 @@ pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remar
                 add(
                     "repeated-feature",
                     member.registration,
-                    format!("{word} {} lists {name} more than once: the last counts", member.id),
+                    format!("{word} {} lists {name} more than once: the last entry wins", member.id),
                 );
             }
         }
@@ -154,7 +154,7 @@ pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remar
             add(
                 "unknown-feature",
                 image.features().record(&change.feature),
-                format!("no known release has {}: whoever made this Kafka may decide otherwise", change.feature),
+                format!("no known release has {}: this build of Kafka may behave differently", change.feature),
             );
         }
     }
@@ -182,7 +182,7 @@ fn elr_words(image: &Image) -> String {
         format!("enabling eligible leader replicas: {default}")
     } else {
         format!(
-            "enabling eligible leader replicas: {default}, and that of these brokers is removed: {}",
+            "enabling eligible leader replicas: {default}, and the value set on these brokers is removed: {}",
             brokers.join(", ")
         )
     }

@@ -75,7 +75,7 @@ impl Request {
         let plain = words.iter().find(|word| !word.contains('='));
         if let Some(word) = plain {
             if words.len() > 1 {
-                return Err(NotARequest(format!("the release {word} means all features: give nothing else with it")));
+                return Err(NotARequest(format!("the release {word} sets all features and cannot be combined with other arguments")));
             }
             let mut request = named(word).map(|level| Self::release(level, kind))?;
             let (next, levels) = levels::NEXT;
@@ -134,7 +134,7 @@ impl Request {
 fn named(word: &str) -> Result<&'static Level, NotARequest> {
     let level = levels::level_named(word).or_else(|| levels::level_of_release(word).and_then(levels::level));
     level.ok_or_else(|| {
-        NotARequest(format!("{word}: neither FEATURE=LEVEL nor a release that is known, as 4.4 or 4.4-IV2"))
+        NotARequest(format!("{word}: expected FEATURE=LEVEL or a known release, such as 4.4 or 4.4-IV2"))
     })
 }
 

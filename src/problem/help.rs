@@ -29,29 +29,28 @@ impl Help {
 
 const DAMAGED: &str = "The bytes changed after they were written: a bad disk, a bad copy, or an edited file.";
 const CUTS: &str =
-    "At start Kafka cuts the segment there and deletes all later ones. A damaged snapshot stops the node.";
+    "At start Kafka truncates the segment there and deletes all later ones. A damaged snapshot stops the node.";
 const STOPS: &str = "Kafka stops reading at this batch: no node starts on this log.";
 const SAVE: &str = "Save a copy of the metadata directory before the node starts.";
 const COPY: &str = "If the other controllers have a leader, move the metadata directory away and start the node: it copies the \
                     log. If they have none, start the other voters first, and never a voter with an empty directory.";
-const NOT_DECODED: &str = "No node starts with this record in its log, and one that runs stops when it arrives.";
+const NOT_DECODED: &str = "No node starts with this record in its log, and a running node stops when it fetches it.";
 const SAME_RELEASE: &str = "Start the release that wrote the record.";
 const ALL_HAVE_IT: &str = "All controllers have the record in their logs, so it does not help to format one of them.";
 const NO_TARGET: &str =
     "An earlier record is missing or damaged, or a controller wrote one that it should not have written.";
 const STOPS_CONTROLLERS: &str =
-    "A controller stops at this record each time that it reads it. Brokers skip it and go on.";
+    "A controller stops at this record each time that it reads it. Brokers skip it and continue.";
 const WRITTEN: &str = "Save a copy of the metadata directory. `kraftlens carve LOG --to OFFSET --out DIR` makes a log that ends \
                        before the record: what came later is lost.";
 const KEEP_ONE: &str = "Compare the copies of all controllers with `kraftlens compare`, and keep one that lacks the record. If \
                         all have it, do not format a controller, because that does not help.";
-const MIXED: &str = "See whether files of two copies were mixed.";
+const MIXED: &str = "Check whether files from two copies were mixed.";
 const COMPARE: &str = "Compare the copies of all controllers with `kraftlens compare` before any of them starts.";
-const ODD: &str = "It reads well, but Kafka does not write it so: another program made the file, or changed it.";
+const ODD: &str = "It is readable, but Kafka does not write it this way. Another program created or edited the file.";
 const READS: &str = "Kafka reads it like any other.";
 const NOTHING: &str = "Nothing needs to be done.";
-const STRAY: &str = "A broker renames the directory to -stray at start and serves nothing of it. Releases before 3.7 may \
-                     delete it.";
+const STRAY: &str = "A broker renames the directory to -stray at start and does not serve it. Releases before 3.7 may delete it.";
 const SAVE_FIRST: &str = "Copy the directory before the broker starts, if its data matters.";
 const REFUSES: &str = "Kafka refuses to start.";
 
@@ -61,46 +60,46 @@ impl Code {
         Some(match self {
             Self::CrcMismatch => help(DAMAGED, CUTS, SAVE).others(COPY),
             Self::CutBatch => help(
-                "The process or the machine stopped while it wrote, or the copy was taken from a running node.",
-                "At start Kafka cuts off what is there of the batch.",
+                "The process or the machine stopped during a write, or the copy was taken from a running node.",
+                "Kafka truncates the partial batch at startup.",
                 "Nothing needs to be done at the end of the newest segment: the node had not finished writing the batch.",
             ),
             Self::ZeroTail => help(
                 "The file system had reserved the space, and the data was not written before a crash or a power cut.",
-                "At start Kafka cuts off the zero bytes.",
+                "Kafka truncates the zero bytes at startup.",
                 NOTHING,
             )
-            .others("The node copies from the leader what it lacks."),
+            .others("The node fetches the missing records from the leader."),
             Self::NotABatch => {
-                help("The file is damaged there, or a part of it is of another file.", CUTS, SAVE).others(COPY)
+                help("The file is damaged there, or a part of it comes from another file.", CUTS, SAVE).others(COPY)
             }
-            Self::UnsupportedMagic => help("The file is damaged, or it is no metadata log.", STOPS, SAVE).others(COPY),
+            Self::UnsupportedMagic => help("The file is damaged, or it is not a metadata log.", STOPS, SAVE).others(COPY),
             Self::BadCompression | Self::BadRecordFrame | Self::RecordCountMismatch => {
                 help(DAMAGED, STOPS, SAVE).others(COPY)
             }
             Self::BatchTooLarge => help(
-                "kraftlens expands only so much, because a small file could fill the memory.",
+                "kraftlens limits decompression, because a small file could fill the memory.",
                 "Kafka has no such limit.",
                 "Give a higher --max-batch if you trust the file.",
             ),
             Self::UnexpectedRecordForm => help(ODD, STOPS, SAVE).others(COPY),
             Self::OffsetGap => help(
-                "A segment was deleted, cut, or left out of the copy.",
-                "Kafka opens the log and goes on after the missing records. If no record follows them, the node hangs.",
+                "A segment was deleted, truncated, or left out of the copy.",
+                "Kafka opens the log and skips the missing records. If no record follows them, the node hangs.",
                 SAVE,
             )
             .others(COPY),
             Self::OffsetOverlap => help(
-                "Segments of two copies lie in one directory, or a segment has a wrong name.",
-                "Kafka refuses to start, reads the offsets twice, or gives them to new records once more.",
+                "Segments from two copies are in one directory, or a segment has a wrong name.",
+                "Kafka refuses to start, reads the offsets twice, or reuses them for new records.",
                 "Move away what belongs to another copy before the node starts.",
             ),
             Self::MisnumberedBatch => {
-                help(DAMAGED, "Kafka refuses to start, or takes the records for those of other offsets.", SAVE)
+                help(DAMAGED, "Kafka refuses to start, or reads the records at the wrong offsets.", SAVE)
                     .others(COPY)
             }
             Self::EpochFalls => help(
-                "Epochs only rise. Parts of two logs were put together.",
+                "Epochs only increase, so two different logs were spliced together.",
                 "Kafka opens the log without an error.",
                 MIXED,
             )
@@ -108,11 +107,11 @@ impl Code {
             Self::NameMismatch => help(
                 "The file was renamed, or copied under the name of another one.",
                 "Kafka uses the name. It refuses to start when the offsets are too far from it.",
-                "Give the file the name of its first offset, or move it away when another copy has that name.",
+                "Rename the file after its first offset, or move it away if that name is taken.",
             ),
             Self::NoFooter => help(
-                "The node stopped while it wrote the snapshot, or the copy is cut. Objects may be missing.",
-                "Kafka looks at the name alone, and silently loads what is there.",
+                "The node stopped while it wrote the snapshot, or the copy is truncated. Objects may be missing.",
+                "Kafka checks only the file name, and silently loads what is there.",
                 "Do not delete older snapshots: one of them may hold more.",
             )
             .others(COPY),
@@ -131,7 +130,7 @@ impl Code {
             .others(COPY),
             Self::EmptyLog => help(
                 "The node has never had a leader, or it has lost its log.",
-                "Kafka starts with an empty log, and copies that of the leader.",
+                "Kafka starts with an empty log, and fetches the leader's.",
                 "Nothing needs to be done for a new node. One that had a log must not start before the other voters.",
             ),
             Self::HollowSnapshot => help(
@@ -141,42 +140,42 @@ impl Code {
             )
             .others(COPY),
             Self::SnapshotMismatch => help(
-                "The snapshot was renamed, or it is of another cluster.",
+                "The snapshot was renamed, or it is from another cluster.",
                 "Kafka uses the name. It may delete the whole log for a snapshot that seems to be ahead.",
                 "Move the snapshot away before the node starts, unless the log begins where it ends.",
             ),
             Self::SnapshotInsideBatch => help(
                 "Kafka makes snapshots between batches only.",
-                "It applies the whole batch again, so that some records count twice. A controller may stop there.",
+                "It applies the whole batch again, so some records are applied twice. A controller may stop there.",
                 SAVE,
             )
             .others("Compare with the snapshot of another controller."),
             Self::SnapshotDiffers => help(
                 "The snapshot lacks objects that the log has, or has others.",
-                "Kafka starts from the snapshot. Brokers put the partitions of topics aside that it lacks.",
+                "Kafka starts from the snapshot. Brokers treat the partitions of missing topics as strays.",
                 "Move the snapshot away before the node starts, if the log has everything.",
             )
             .others("Otherwise compare with the other controllers."),
             Self::MissingEnd => help(
                 "The newest segments are gone, or the copy was made without its *.log files.",
                 "Kafka silently opens what is there, and forgets that there was more. Without any log it starts an \
-                 empty cluster, and brokers put all their partitions aside.",
+                 empty cluster, and brokers treat all their partitions as strays.",
                 SAVE,
             )
             .others(COPY),
             Self::SnapshotAhead => help(
                 "A follower that was far behind copies a snapshot from the leader. The only voter cannot: its log was \
-                 cut, or replaced by an older one.",
-                "Kafka deletes the old segments at start and goes on from the snapshot.",
+                 truncated, or replaced by an older one.",
+                "Kafka deletes the old segments at start and continues from the snapshot.",
                 "Nothing needs to be done for a follower. Otherwise look for a newer copy of the log first.",
             ),
             Self::UnreadableFile => help(
-                "The disk has an error, or the file has the wrong owner or rights.",
+                "The disk has an error, or the file has the wrong owner or permissions.",
                 REFUSES,
-                "Look for disk errors in the log of the system, and check owner and rights of the file.",
+                "Check the system log for disk errors, and check the file's owner and permissions.",
             ),
             Self::NotPermitted => help(
-                "You may not read the file. That says nothing of Kafka, which runs as another user.",
+                "You do not have permission to read the file. Kafka runs as another user and may be unaffected.",
                 READS,
                 "Run kraftlens as the user that Kafka runs as, or with sudo.",
             ),
@@ -189,34 +188,34 @@ impl Code {
             )
             .others(COMPARE),
             Self::BadIndex => help(
-                "The index was not written completely, or it is of another segment.",
-                "Kafka builds an index again when it is missing, or fails its check at start.",
+                "The index was not written completely, or it belongs to another segment.",
+                "Kafka rebuilds an index when it is missing, or fails its check at start.",
                 "Delete the index while the node is down.",
             ),
             Self::SideFileMismatch => help(
-                "The file is older than the log, or of another copy.",
-                "Kafka mostly keeps the file, and believes what it says.",
+                "The file is older than the log, or from another copy.",
+                "Kafka usually keeps the file and trusts it.",
                 MIXED,
             )
-            .others("If they have a leader, the node can copy all from it."),
+            .others("If they have a leader, the node can fetch everything from it."),
             Self::BadArchive => help(
                 "The archive was not written or copied completely.",
-                "This says nothing of the node.",
+                "The node itself may be fine.",
                 "Make the archive again, or copy it again.",
             ),
             Self::MisnamedFile => help(
                 "Somebody renamed a file, or put one into the directory.",
-                "Kafka refuses to start, or goes on without what is in the file.",
+                "Kafka refuses to start, or ignores the file.",
                 "Move the file out of the directory, or give it its right name.",
             ),
             Self::BadSideFile => help(
                 "The disk was full, or the machine lost power while the file was written.",
                 REFUSES,
-                "Write meta.properties again as the other log directories of the node have it. Remove quorum-state only \
-                 while the other voters have a leader: without it the node may vote twice.",
+                "Recreate meta.properties from the node's other log directories. Remove quorum-state only while the \
+                 other voters have a leader: without it the node may vote twice.",
             ),
             Self::BadFrame | Self::BadRecord | Self::LeftoverBytes => {
-                help("The record is damaged, or a release wrote it in a form of its own.", NOT_DECODED, SAME_RELEASE)
+                help("The record is damaged, or a release wrote it in a nonstandard format.", NOT_DECODED, SAME_RELEASE)
                     .others(ALL_HAVE_IT)
             }
             Self::PreviewFrame => help(
@@ -225,12 +224,12 @@ impl Code {
                 "Read it with kraftlens, and set up a new cluster.",
             ),
             Self::UnknownRecordType | Self::UnknownRecordVersion => help(
-                "A newer release wrote the record, or a Kafka with changes of its own.",
+                "A newer or patched Kafka wrote the record.",
                 NOT_DECODED,
                 "Start the release that wrote the record. To read it here, give its kafka-metadata jar with --schema.",
             ),
             Self::UnknownTag => help(
-                "A newer release wrote the field, or a Kafka with changes of its own.",
+                "A newer or patched Kafka wrote the field.",
                 "Kafka ignores the field, and leaves it out of the next snapshot.",
                 NOTHING,
             ),
@@ -241,7 +240,7 @@ impl Code {
             ),
             Self::MisplacedRecord => help(
                 "Another program wrote the file, or parts of two files were put together.",
-                "Kafka reads on, and takes the record like any other.",
+                "Kafka applies the record like any other.",
                 MIXED,
             )
             .others(COMPARE),
@@ -260,7 +259,7 @@ impl Code {
             .others(KEEP_ONE),
             Self::DuplicateTopicName | Self::DuplicateTopicId => help(
                 "Two controllers led at once, or parts of two logs were put together.",
-                "A controller stops at the second record. Brokers take both topics, and find one by the name.",
+                "A controller stops at the second record. Brokers keep both topics, but find only one by name.",
                 WRITTEN,
             )
             .others(KEEP_ONE),
@@ -278,7 +277,7 @@ impl Code {
             .others(KEEP_ONE),
             Self::AbortedTransactionReturns => help(
                 "Records follow the end of an aborted transaction in one batch.",
-                "Controllers drop the aborted records. Brokers apply them, so that the two disagree.",
+                "Controllers drop the aborted records. Brokers apply them, so the two disagree.",
                 "Restart the brokers after the next snapshot: they load the state of the controllers.",
             ),
             Self::OpenTransaction => help(
@@ -287,18 +286,19 @@ impl Code {
                 NOTHING,
             ),
             Self::MarkedVoter => help(
-                "The controller was decommissioned and still votes.",
-                "Patched Kafka does not ask it before it raises a level, which this voter may not be able to read.",
-                "Raise no feature. Restart the controller, so that it registers again, or remove it from the quorum.",
+                "The controller was decommissioned but still votes.",
+                "Patched Kafka does not check it before it raises a level, which this voter may not be able to read.",
+                "Do not raise any feature. Restart the controller, so that it registers again, or remove it from the \
+                 quorum.",
             ),
             Self::NoMetadataVersion => help(
                 "Kafka 3.0 to 3.2 wrote no metadata.version.",
-                "Kafka 3.x takes it for 3.0-IV1. A controller of 4.x stops.",
+                "Kafka 3.x assumes 3.0-IV1. A controller of 4.x stops.",
                 "Raise metadata.version with Kafka 3.9 before the upgrade to 4.x.",
             ),
             Self::VersionAheadOfLevel => help(
                 "The cluster went back to a lower metadata.version, or a patched release wrote the record.",
-                "Releases that know the record read it. An older one that only knows the finalised level stops.",
+                "Releases that know the record read it. An older one that only knows the finalized level stops.",
                 "Do not start an older release on this log.",
             ),
             Self::UnsupportedLevel => help(
@@ -308,7 +308,7 @@ impl Code {
             ),
             Self::UnwritableState => help(
                 "The state has objects that came with a higher metadata.version, as after a downgrade.",
-                "No controller starts: it stops at what it cannot write.",
+                "No controller starts, because it cannot write the state at that level.",
                 "Save copies of all metadata directories, and go back to a snapshot from before the downgrade.",
             ),
             Self::DraftVersion => help(
@@ -318,8 +318,8 @@ impl Code {
             ),
             Self::SharedDirectory => help(
                 "The disk of one broker was copied to another one, with its meta.properties.",
-                "A controller stops at the second registration. Brokers take it.",
-                "Stop the copy, and format its disk, so that it gets a directory.id of its own.",
+                "A controller stops at the second registration. Brokers apply it.",
+                "Stop the copy, and format its disk, so that it gets a new directory.id.",
             ),
             Self::IdentityMismatch => help(
                 "A disk of another node or another cluster is mounted here, or meta.properties was copied.",
@@ -339,17 +339,17 @@ impl Code {
             ),
             Self::UnregisteredNode => help(
                 "The node is new, was unregistered, or belongs to another cluster.",
-                "It registers when it starts, and has no replicas yet. What is on its disk is put aside.",
+                "It registers when it starts, and has no replicas yet. The partitions on its disk become strays.",
                 "Check that this is the right disk and the right metadata.",
             ),
             Self::UnregisteredDirectory => help(
-                "The disk is new, or of another broker.",
+                "The disk is new, or belongs to another broker.",
                 "The broker registers the directory when it starts.",
                 "Check that this is the right disk.",
             ),
             Self::AbsentDirectory => help(
                 "A disk failed, is not mounted, or was taken out of log.dirs. Or you did not name all log directories.",
-                "The broker creates replicas that are missing again, and copies them from their leaders.",
+                "The broker recreates the missing replicas, and copies them from their leaders.",
                 "Mount the disk before the broker starts, if it has the only copy of a partition.",
             ),
             Self::NothingToCompare => help(
@@ -358,8 +358,8 @@ impl Code {
                 "Give a copy of a controller with --metadata.",
             ),
             Self::ForeignMetadata => help(
-                "The controllers were formatted again, or the broker was given the addresses of other ones.",
-                "The broker puts all its partitions aside, and serves nothing of them.",
+                "The controllers were formatted again, or the broker points at the wrong controllers.",
+                "The broker treats all its partitions as strays, and does not serve them.",
                 "Do not start the broker before you have found the metadata that its data belongs to.",
             ),
             Self::UnexpectedDirectory => help(
@@ -378,7 +378,7 @@ impl Code {
                 SAVE_FIRST,
             ),
             Self::OrphanDirectory => help(
-                "The topic was deleted while the broker was down, or the disk is of another cluster.",
+                "The topic was deleted while the broker was down, or the disk is from another cluster.",
                 STRAY,
                 SAVE_FIRST,
             ),
@@ -405,12 +405,12 @@ impl Code {
             ),
             Self::MissingReplica => help(
                 "A disk failed or is not mounted, or the directory was deleted.",
-                "The broker creates the replica again, empty, and copies the data from the leader. If it had the only \
+                "The broker recreates the replica empty, and copies the data from the leader. If it had the only \
                  complete copy, its records are lost.",
                 "Bring the directory back before the broker starts. If other brokers have the data, start them first.",
             ),
             Self::UnreadDirectory => help(
-                "You may not read the directory, or it is a link that leads nowhere.",
+                "You do not have permission to read the directory, or it is a broken link.",
                 READS,
                 "Run kraftlens as the user that Kafka runs as, or with sudo.",
             ),

@@ -67,7 +67,7 @@ pub enum ControlFault {
 impl fmt::Display for ControlFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::ShortKey(n) => write!(f, "control key of {n} bytes, and 4 are needed"),
+            Self::ShortKey(n) => write!(f, "control key of {n} bytes, but 4 are needed"),
             Self::KeyVersion(n) => write!(f, "control key of version {n}"),
             Self::Value { type_id, fault } => {
                 write!(f, "control record of type {type_id}: {fault}")

@@ -47,9 +47,9 @@ impl fmt::Display for EncodeFault {
             EncodeFaultKind::UnknownVersion(v) => write!(f, "version {v} is unknown"),
             EncodeFaultKind::UnknownField => f.write_str("no such field"),
             EncodeFaultKind::NotInVersion(v) => write!(f, "not in version {v}"),
-            EncodeFaultKind::WrongType => f.write_str("a value of another type"),
-            EncodeFaultKind::OutOfRange => f.write_str("beyond the range of its type"),
-            EncodeFaultKind::Null => f.write_str("null where none may be"),
+            EncodeFaultKind::WrongType => f.write_str("a value of the wrong type"),
+            EncodeFaultKind::OutOfRange => f.write_str("out of range for its type"),
+            EncodeFaultKind::Null => f.write_str("null in a non-nullable field"),
             EncodeFaultKind::TooLong => f.write_str("too long"),
         }
     }

@@ -47,8 +47,8 @@ pub fn pieces<'a>(bytes: &'a [u8], control: bool, schemas: &'a Schemas) -> Vec<P
     let mut cursor = Cursor::new(bytes);
     let read = apart.frame(&mut cursor, control);
     let why = match read {
-        Ok(()) => "behind the end of the frame",
-        Err(_) => "the frame cannot be read on",
+        Ok(()) => "past the end of the frame",
+        Err(_) => "the rest of the frame is unreadable",
     };
     let end = apart.pieces.iter().map(|piece| piece.span.end).max();
     apart.leaf("(rest)", end.unwrap_or(0)..bytes.len(), 0, DecodedRecord::Unread(why));
@@ -126,14 +126,14 @@ impl<'a> Apart<'a> {
                 self.body(&control.data, at.start);
                 self.leftover(at.end.saturating_sub(control.leftover.len())..at.end);
             }
-            _ => self.leaf("value", at, 0, DecodedRecord::Unread("no control record that is known")),
+            _ => self.leaf("value", at, 0, DecodedRecord::Unread("unknown control record")),
         }
     }
 
     fn data(&mut self, at: Range<usize>) {
         let value = self.bytes.get(at.clone()).unwrap_or_default();
         let Ok(frame) = Frame::parse(value) else {
-            self.leaf("value", at, 0, DecodedRecord::Unread("no frame of a metadata record"));
+            self.leaf("value", at, 0, DecodedRecord::Unread("not a metadata record frame"));
             return;
         };
         let mut c = Cursor::at(self.bytes, at.start);
@@ -149,11 +149,11 @@ impl<'a> Apart<'a> {
             Err(dynamic::Undecoded::Body(..)) => {
                 let read = self.up_to_the_fault(value, at.start);
                 let rest = at.start.saturating_add(read.max(frame.body_at))..at.end;
-                self.leaf("data.(rest)", rest, 1, DecodedRecord::Unread("the record cannot be read on"));
+                self.leaf("data.(rest)", rest, 1, DecodedRecord::Unread("the rest of the record is unreadable"));
             }
             Err(_) => {
                 let rest = at.start.saturating_add(frame.body_at)..at.end;
-                self.leaf("data", rest, 1, DecodedRecord::Unread("no type or version that is known"));
+                self.leaf("data", rest, 1, DecodedRecord::Unread("unknown type or version"));
             }
         }
     }

@@ -47,10 +47,10 @@ pub enum Oddity {
 impl fmt::Display for Oddity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::LongVarint => f.write_str("a varint longer than its number needs"),
+            Self::LongVarint => f.write_str("an overlong varint"),
             Self::Bool(byte) => write!(f, "a boolean of {byte}"),
             Self::NotUtf8 => f.write_str("a string that is not UTF-8"),
-            Self::TagOrder(tag) => write!(f, "tagged field {tag} after a greater one"),
+            Self::TagOrder(tag) => write!(f, "tagged field {tag} out of order"),
             Self::RepeatedTag(tag) => write!(f, "tagged field {tag} a second time"),
         }
     }

@@ -116,7 +116,7 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
                 }
             }
             Err(Unread::Frame(fault)) => {
-                write!(f, "{}", self.bad(format_args!("no metadata record: {fault}")))?;
+                write!(f, "{}", self.bad(format_args!("not a metadata record: {fault}")))?;
                 self.value(f, hides_bytes)
             }
             Err(Unread::UnknownType(frame)) => {

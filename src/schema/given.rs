@@ -80,7 +80,7 @@ impl Given {
             }
         }
         if records.is_empty() {
-            let what = "no schema of a metadata record is here".to_owned();
+            let what = "found no metadata record schema here".to_owned();
             return Err(Error::new(ErrorKind::Schema(what), Place::file(path)));
         }
         let records = records.into_iter().map(|(record, _)| record).collect();

@@ -42,7 +42,7 @@ pub fn load(text: &str) -> Result<Loaded> {
 
 fn load_text(text: &str) -> Read<Loaded> {
     if text.len() > MAX_TEXT {
-        let what = format!("{} bytes, and {MAX_TEXT} are read at most", text.len());
+        let what = format!("{} bytes exceed the limit of {MAX_TEXT}", text.len());
         return Err(Fault::new(0, what));
     }
     let raw = match notation::parse(text)? {
@@ -103,14 +103,14 @@ impl Maker<'_> {
         for raw in raw {
             let path = format!("{}.{}", name.text, raw.name.text);
             self.left = self.left.checked_sub(1).ok_or_else(|| {
-                let what = format!("more than {MAX_FIELDS} fields, those of nested structs counted");
+                let what = format!("more than {MAX_FIELDS} fields, including nested ones");
                 Fault::new(raw.name.at, what)
             })?;
             let Some(field) = self.field(raw, &path, depth)? else {
                 continue;
             };
             if fields.iter().any(|f| f.json_name == field.json_name) {
-                return Err(Fault::new(raw.name.at, format!("{path} is there twice")));
+                return Err(Fault::new(raw.name.at, format!("{path} is defined twice")));
             }
             fields.push(field);
         }
@@ -211,7 +211,7 @@ impl Maker<'_> {
                     }
                     (Some(shared), []) => &shared.fields,
                     (None, []) => {
-                        return fault(format!("has the type {name:?}, which is not there"));
+                        return fault(format!("has the type {name:?}, which is not defined"));
                     }
                     (None, fields) => fields,
                 };

@@ -137,14 +137,14 @@ fn is_record(object: &Object<'_>) -> bool {
 fn as_object<'v, 't>(value: &'v Value<'t>) -> Read<&'v Object<'t>> {
     match value {
         Value::Object(object) => Ok(object),
-        other => Err(Fault::new(other.start(), "an object is wanted here")),
+        other => Err(Fault::new(other.start(), "expected an object")),
     }
 }
 
 fn as_array<'v, 't>(value: &'v Value<'t>) -> Read<&'v Array<'t>> {
     match value {
         Value::Array(list) => Ok(list),
-        other => Err(Fault::new(other.start(), "a list is wanted here")),
+        other => Err(Fault::new(other.start(), "expected a list")),
     }
 }
 
@@ -157,11 +157,11 @@ impl<'v, 't> Keys<'v, 't> {
         for property in &object.properties {
             let (at, name) = (property.start(), property.name.as_str());
             if !known.contains(&name) {
-                let what = format!("the key {name:?} is not one of this notation");
+                let what = format!("unknown key {name:?}");
                 return Err(Fault::new(at, what));
             }
             if seen.contains(&name) {
-                return Err(Fault::new(at, format!("the key {name:?} is there twice")));
+                return Err(Fault::new(at, format!("duplicate key {name:?}")));
             }
             seen.push(name);
         }
@@ -187,7 +187,7 @@ impl<'v, 't> Keys<'v, 't> {
             Value::BooleanLit(lit) => lit.value.to_string(),
             Value::NullKeyword(_) => return Ok(None),
             Value::Object(_) | Value::Array(_) => {
-                let what = format!("{key:?} has a value that is not single");
+                let what = format!("{key:?} must be a single value");
                 return Err(Fault::new(value.start(), what));
             }
         };
@@ -205,7 +205,7 @@ impl<'v, 't> Keys<'v, 't> {
         };
         match word.text.parse() {
             Ok(number) => Ok(Some(number)),
-            Err(_) => Err(Fault::new(word.at, format!("{key:?} is {:?}, no number that it can have", word.text))),
+            Err(_) => Err(Fault::new(word.at, format!("{key:?} is {:?}, which is not a valid number here", word.text))),
         }
     }
 

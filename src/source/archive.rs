@@ -167,7 +167,7 @@ impl Archive {
         let head = piped.ahead(LOOKED_AT)?;
         if head.is_empty() {
             let what = if path == Path::new(STDIN) { "standard input" } else { "the pipe" };
-            let words = format!("{what} is empty; look at what the command before it says on stderr");
+            let words = format!("{what} is empty; check the error output of the command that feeds the pipe");
             return Err(io::Error::new(io::ErrorKind::UnexpectedEof, words));
         }
         // What tar writes when it found nothing.
@@ -227,7 +227,7 @@ impl Archive {
         let place = Place::file(Arc::clone(&self.path)).at(Position(fault.position));
         let words = format!("the archive is damaged: {}", fault.what);
         let problem = Problem::new(Code::BadArchive, place, words);
-        self.problems.push(problem.step("copy the files again: what is missing here may be there"));
+        self.problems.push(problem.step("copy the files again: the originals may be complete"));
     }
 
     fn member(&self, path: &Path) -> Option<&Member> {
@@ -327,5 +327,5 @@ impl<'a> Iterator for Below<'a> {
 
 /// Why something of an archive is not read that would take more memory than there may be.
 pub(crate) fn too_much() -> &'static str {
-    "it expands to more than an archive of this size may; unpack the archive and open the directory"
+    "it exceeds the decompression limit; unpack the archive and open the directory"
 }

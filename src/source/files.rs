@@ -264,7 +264,7 @@ fn is_pipe(metadata: &std::fs::Metadata) -> bool {
 /// Opening a pipe would wait for a writer for ever.
 fn open_regular(path: &Path) -> io::Result<File> {
     if !path.metadata()?.is_file() {
-        return Err(io::Error::other("no regular file"));
+        return Err(io::Error::other("not a regular file"));
     }
     File::open(path)
 }
@@ -275,7 +275,7 @@ fn first(bytes: &[u8], limit: u64) -> &[u8] {
 }
 
 fn bad_member(path: &Path, what: &str) -> Problem {
-    let words = format!("the archive does not give the file whole: {what}");
+    let words = format!("the file is incomplete in the archive: {what}");
     Problem::new(Code::BadArchive, Place::file(path), words)
 }
 

@@ -62,7 +62,7 @@ impl Piped {
         let part = received.unwrap_or_else(|error| match error {
             RecvTimeoutError::Disconnected => Ok(Vec::new()),
             RecvTimeoutError::Timeout => {
-                let words = format!("nothing more came for {} seconds", PATIENCE.as_secs());
+                let words = format!("no input for {} seconds", PATIENCE.as_secs());
                 Err(io::Error::new(io::ErrorKind::TimedOut, words))
             }
         });

@@ -15,7 +15,7 @@ pub struct NoMoment;
 
 impl fmt::Display for NoMoment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("no time: 14:00, yesterday 14:00, 2026-01-01 14:00, -2h and 2026-01-01T14:00:00Z are")
+        f.write_str("expected a time such as 14:00, yesterday 14:00, 2026-01-01 14:00, -2h or 2026-01-01T14:00:00Z")
     }
 }
 

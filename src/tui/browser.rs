@@ -134,10 +134,10 @@ impl Browser {
         let marked = self.world.mark.as_ref().map(|mark| mark.here.offset);
         let words = if marked == Some(here.offset) {
             self.world.mark = None;
-            "no mark any more".to_owned()
+            "mark removed".to_owned()
         } else {
             let state = self.world.state.clone();
-            let words = "marked: go to another moment, then D shows what changed".to_owned();
+            let words = "marked: go to another time and press D to compare".to_owned();
             self.world.mark = Some(Mark { state, here });
             words
         };
@@ -257,7 +257,7 @@ impl Browser {
         }
         match self.world.tree().find(lead).into_iter().next() {
             Some(node) => self.visit(&node),
-            None => Some("it is not there at this moment".to_owned()),
+            None => Some("it does not exist at this point in time".to_owned()),
         }
     }
 
@@ -350,13 +350,13 @@ impl Browser {
                 let chosen = self.view().and_then(|view| view.chosen(&self.world));
                 match chosen.and_then(|object| configs_of(&object, &self.world)) {
                     Some(view) => self.go(Step::Into(view)),
-                    None => Some("choose a broker or a topic first".to_owned()),
+                    None => Some("select a broker or a topic first".to_owned()),
                 }
             }
-            _ if self.detail.is_none() => Some("nothing is chosen".to_owned()),
+            _ if self.detail.is_none() => Some("nothing is selected".to_owned()),
             Command::Record => match self.detail.as_ref().and_then(|detail| detail.record) {
                 Some(at) => self.go(Step::Record(at)),
-                None => Some("no record set it: choose something inside it".to_owned()),
+                None => Some("it has no record: select something inside it".to_owned()),
             },
             Command::Details if self.focus == Focus::Detail && self.page == Page::Facts => {
                 self.close_details();

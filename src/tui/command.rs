@@ -73,7 +73,7 @@ impl Browser {
             }
             ("open", [path]) => return Led::Elsewhere(PathBuf::from(path)),
             ("open", _) => {
-                let words = "open what? a directory, a file or an archive: Tab completes it";
+                let words = "open needs a directory, file or archive; Tab completes the path";
                 return Led::Nowhere(words.to_owned());
             }
             ("cd", _) => {}
@@ -101,7 +101,7 @@ impl Browser {
             Err(_) if matches!(line.parse(), Ok(Query::Acls(..))) => {
                 Led::There(self.run(vec!["list".to_owned(), line.to_owned()]))
             }
-            Err(why) => Led::Nowhere(why + "; if it was deleted, `history` and its name show when"),
+            Err(why) => Led::Nowhere(why + "; if it was deleted, `history NAME` shows when"),
         }
     }
 
@@ -158,7 +158,7 @@ impl Browser {
         let found = commands.complete(&self.world.seen(), &tree.path(&here), line);
         match goto::continued(line, &found) {
             Some((longer, names)) => Completed { line: Some(longer), hint: choices(&names) },
-            None => Completed { line: None, hint: Some("no name begins so".to_owned()) },
+            None => Completed { line: None, hint: Some("no match".to_owned()) },
         }
     }
 }

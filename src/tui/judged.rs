@@ -89,9 +89,9 @@ impl Judged {
         }
         let mut more = Page::default();
         let words = match self.diagnosis.situation {
-            _ if self.was_well => "L shows the last moment without a problem.",
+            _ if self.was_well => "Press L to see the last healthy state.",
             Situation::Stopped { .. } if !self.is_ill() && !self.diagnosis.is_unknown => {
-                "L shows the cluster before the shutdown."
+                "Press L to see the cluster before the shutdown."
             }
             _ => "",
         };
@@ -124,7 +124,7 @@ impl Judged {
     pub(super) fn problem(&self, n: usize) -> Page {
         let mut page = Page::default();
         let Some(cause @ Cause { problem, .. }) = self.diagnosis.problems.get(n) else {
-            page.line("This problem is not there at this moment.", None);
+            page.line("This problem does not exist at this point in time.", None);
             return page;
         };
         page.line(cause.sentence(), Tone::of(problem.severity));

@@ -510,7 +510,7 @@ impl Model {
                     _ => detail.text(),
                 });
                 let Some(text) = text else {
-                    self.message = Some("nothing is chosen".to_owned());
+                    self.message = Some("nothing is selected".to_owned());
                     return None;
                 };
                 let fits = text.len() <= copy::MOST;
@@ -535,7 +535,7 @@ impl Model {
                     let words = if hidden { "secrets are shown" } else { "secrets are masked" };
                     self.message = Some(words.to_owned());
                 } else {
-                    let words = "secrets stay masked: start with --reveal to be able to show them";
+                    let words = "secrets stay masked: start with --reveal to show them";
                     self.message = Some(words.to_owned());
                 }
             }
@@ -551,7 +551,7 @@ impl Model {
                 let node = browser.chosen_node();
                 let found = node.map(|node| related(&node, &browser.world)).unwrap_or_default();
                 match found.is_empty() {
-                    true => self.message = Some("nothing else belongs to it".to_owned()),
+                    true => self.message = Some("no related objects".to_owned()),
                     false => {
                         let (names, nodes) = found.into_iter().unzip();
                         self.mode = Mode::Menu(Menu::new("go to", names, nodes));

@@ -78,7 +78,7 @@ impl Model {
                         None => *hint = Some(why),
                     },
                     Led::Elsewhere(_) if self.reloading => {
-                        *hint = Some("something is still being read".to_owned());
+                        *hint = Some("still loading".to_owned());
                     }
                     Led::Elsewhere(path) => {
                         self.reloading = true;

@@ -244,7 +244,7 @@ impl TimeBar {
             }
             Ok(News::Back) => {
                 self.watch_log(work);
-                return Some(Err("the log is back as it was, and followed".to_owned()));
+                return Some(Err("the log is back; following again".to_owned()));
             }
             Ok(News::Changed(loaded)) => {
                 // What was there when it began is no news.
@@ -261,9 +261,9 @@ impl TimeBar {
                 following.changes = 0;
                 self.here = loaded.here.clone();
                 loaded.said = Some(if parted.is_loss() {
-                    "the node cut its log or has another in its place: this is what is there now"
+                    "the node truncated or replaced its log; showing the new contents"
                 } else {
-                    "the log begins with a snapshot that the node took over"
+                    "the log begins with a snapshot that the node fetched"
                 });
                 Arrived::At(loaded)
             }
@@ -291,7 +291,7 @@ impl TimeBar {
         self.stay();
         self.following = Some(Following { task: None, since: self.here.clone(), changes: 0, is_away: false });
         self.watch_log(work);
-        "following what the node writes; F stops"
+        "following the log; F stops"
     }
 
     /// Looks what came, and goes on with that beside the screen.
@@ -368,8 +368,8 @@ fn travel(timeline: &mut Timeline, from: &Here, moves: &[Move], watch: &Watch) -
                 match timeline.step(at, *stride, *forward, watch) {
                     Some(next) => at = next,
                     None if !watch.go_on(0) => return Ok(None),
-                    None if *forward => blocked = Some("nothing is later in the log"),
-                    None => blocked = Some("no earlier state is in reach"),
+                    None if *forward => blocked = Some("this is the end of the log"),
+                    None => blocked = Some("no earlier state is available"),
                 }
             }
             Move::Healthy => {
@@ -378,9 +378,9 @@ fn travel(timeline: &mut Timeline, from: &Here, moves: &[Move], watch: &Watch) -
                 match log.and_then(|log| last_healthy(&log, watch)) {
                     Some(offset) => at = offset,
                     None if !watch.go_on(0) => return Ok(None),
-                    None => return Err("no moment without a problem is in reach".to_owned()),
+                    None => return Err("the log has no healthy state".to_owned()),
                 }
-                said = Some("the last moment without a problem");
+                said = Some("go to the last healthy state");
             }
             Move::To(text) => {
                 last = Stride::Record;
@@ -398,7 +398,7 @@ fn travel(timeline: &mut Timeline, from: &Here, moves: &[Move], watch: &Watch) -
                 let is_time = end.contains([':', '-', '+']) || end.contains("day");
                 if is_time && let Some(told) = timeline.step(at.plus(1), Stride::Record, false, watch) {
                     at = told;
-                    said = said.or(Some("the last change before that time; J goes on to the next"));
+                    said = said.or(Some("the last change before that time; J moves to the next"));
                 }
             }
         }
@@ -409,7 +409,7 @@ fn travel(timeline: &mut Timeline, from: &Here, moves: &[Move], watch: &Watch) -
     let mut visit = |at, stride| {
         let stop = timeline.visit(at, stride, watch);
         stop.map_err(|error| match error.kind() {
-            ErrorKind::Replaced => "the log changed after it was read: R reads what is there now".to_owned(),
+            ErrorKind::Replaced => "the log changed after it was read: press R to reload".to_owned(),
             _ => escape(&error.to_string()).into_owned(),
         })
     };
@@ -456,7 +456,7 @@ fn when(
         Moment::Time(time) => (first_time.is_some_and(|first| time < first), time > end),
     };
     if early && (from_start || text.starts_with('-')) {
-        return Ok((first, Some("the log begins later than that: from its start")));
+        return Ok((first, Some("the log begins after that; showing its start")));
     }
     let offset = timeline.resolve(moment);
     let offset = offset.map_err(|error| match error.kind() {
@@ -464,7 +464,7 @@ fn when(
         ErrorKind::OutOfReach(words) => words.clone(),
         _ => escape(&error.to_string()).into_owned(),
     })?;
-    Ok((offset, late.then_some("the log ends before that: this is its end")))
+    Ok((offset, late.then_some("the log ends before that; showing its end")))
 }
 
 impl Progress for Watch {

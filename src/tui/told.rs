@@ -41,7 +41,7 @@ fn words(action: Action) -> &'static str {
         Action::Removed => "removed",
         Action::Changed => "changed",
         Action::Recreated => "deleted and created again",
-        Action::Renumbered => "the same under another id",
+        Action::Renumbered => "unchanged except for its id",
     }
 }
 

@@ -47,7 +47,7 @@ fn ends(file: &LogFile, log: &Log, problems: &mut Problems) {
             };
             first = false;
             let place = batch.record_place(&record);
-            problems.push(Problem::new(Code::MisplacedRecord, place, wrong).kafka("reads on, and takes what follows"));
+            problems.push(Problem::new(Code::MisplacedRecord, place, wrong).kafka("continues, and applies what follows"));
         }
     }
 }
@@ -74,7 +74,7 @@ pub(super) fn against_log(file: &LogFile, log: &Log, problems: &mut Problems) {
     let found = batch.header().epoch;
     if found != epoch {
         let words = format!(
-            "the snapshot is named by epoch {epoch}, and the log has epoch {found} at its last offset {}",
+            "the snapshot's name has epoch {epoch}, but the log has epoch {found} at its last offset {}",
             end.plus(-1)
         );
         problems.push(
@@ -88,7 +88,7 @@ pub(super) fn against_log(file: &LogFile, log: &Log, problems: &mut Problems) {
     let time = batch.header().max_timestamp;
     if let Some(header) = file.header_time().filter(|header| *header != time && boundary) {
         let words = format!(
-            "the snapshot says that its last record was appended at {}, and the log says {}",
+            "the snapshot says that its last record was appended at {}, but the log says {}",
             words(header),
             words(time)
         );

@@ -143,7 +143,7 @@ fn producers(path: &Arc<Path>, bytes: &[u8], problems: &mut Problems) -> u64 {
         problems.push(
             Problem::new(Code::BadIndex, Place::file(Arc::clone(path)), words)
                 .severity(severity)
-                .kafka("creates it again at start"),
+                .kafka("recreates it at start"),
         );
     };
     let mut c = Cursor::new(bytes);
@@ -151,14 +151,14 @@ fn producers(path: &Arc<Path>, bytes: &[u8], problems: &mut Problems) -> u64 {
     let rest = c.rest();
     let count = c.i32();
     let (Ok(version), Ok(crc), Ok(count)) = (version, crc, count) else {
-        tell(format!("a producer state snapshot of {} bytes; 10 are the least", bytes.len()), Severity::Warning);
+        tell(format!("a producer state snapshot of {} bytes; the minimum is 10", bytes.len()), Severity::Warning);
         return 0;
     };
     if version != 1 {
-        tell(format!("a producer state snapshot of version {version}; 1 is known"), Severity::Warning);
+        tell(format!("a producer state snapshot of version {version}; expected 1"), Severity::Warning);
     } else if crc != crc32c(rest) {
         tell(
-            format!("the CRC of the producer state snapshot is {crc}, and that of its bytes {}", crc32c(rest)),
+            format!("the CRC of the producer state snapshot is {crc}, but the computed CRC is {}", crc32c(rest)),
             Severity::Warning,
         );
     } else if count != 0 || c.left() > 0 {

@@ -53,7 +53,7 @@ impl Epochs {
         match leader {
             // Kafka: up to 3.5 the first leader could write its bootstrap records first (KAFKA-15345).
             None if begins && base > Offset(0) => {
-                let words = format!("epoch {epoch} begins without the record of its leader");
+                let words = format!("epoch {epoch} begins without a leader change record");
                 problems.push(
                     Problem::new(Code::LeaderChangeMismatch, batch.place(), words)
                         .values("a leader change", "another record")
@@ -127,7 +127,7 @@ impl Epochs {
                 // Kafka: whoever deletes old snapshots cuts off the entries before the oldest that is left.
                 if found.epoch != epoch || (found.base_offset != offset && offset != first) {
                     wrong.push(format!(
-                        "epoch {epoch} from offset {offset}, and the log has epoch {} there, in a batch from {}",
+                        "epoch {epoch} from offset {offset}, but the log has epoch {} there, in a batch from {}",
                         found.epoch, found.base_offset
                     ));
                 }
@@ -140,12 +140,12 @@ impl Epochs {
             } else if last.is_none_or(|last| start.0 > last) {
                 missing = missing.saturating_add(1);
             } else {
-                wrong.push(format!("no epoch {} from offset {}, and the log has it", start.0, start.1));
+                wrong.push(format!("no epoch {} from offset {}, but the log has it", start.0, start.1));
             }
         }
         let problem = |words: String| {
             Problem::new(Code::SideFileMismatch, Place::file(file.path.clone()), words)
-                .kafka("makes the entries of the epochs in the log again at start")
+                .kafka("rebuilds the entries from the log at start")
         };
         if let Some(first) = wrong.first() {
             let more = match wrong.len() {
@@ -171,7 +171,7 @@ impl Epochs {
         let problem = |words: String| Problem::new(Code::SideFileMismatch, Place::file(file.path.clone()), words);
         if let Some(epoch) = self.epoch.filter(|epoch| *epoch > file.leader_epoch) {
             let words =
-                format!("quorum-state knows epoch {} at most, and the log has epoch {epoch}", file.leader_epoch);
+                format!("quorum-state has epoch {}, but the log has reached epoch {epoch}", file.leader_epoch);
             problems.push(
                 problem(words)
                     .values(format!("at least {epoch}"), file.leader_epoch.0.to_string())
@@ -182,7 +182,7 @@ impl Epochs {
             let place = crate::image::place(log, led.record);
             if file.leader_id.0 >= 0 && file.leader_id != led.leader {
                 let words = format!(
-                    "quorum-state names {} as the leader of epoch {}, and the log names {}",
+                    "quorum-state names {} as the leader of epoch {}, but the log names {}",
                     file.leader_id, led.epoch, led.leader
                 );
                 problems.push(
@@ -201,7 +201,7 @@ impl Epochs {
                 && !voters.is_empty()
                 && sorted(voters) != sorted(&led.voters)
             {
-                let words = format!("quorum-state has other voters than the leader of epoch {} had", led.epoch);
+                let words = format!("quorum-state lists different voters than the leader of epoch {} had", led.epoch);
                 problems.push(
                     problem(words)
                         .values(list(&led.voters), list(voters))
@@ -215,8 +215,8 @@ impl Epochs {
         let kraft = image.quorum().kraft_version().map_or(0, |(level, _)| level);
         if let Some(id) = file.voted_directory_id.filter(|_| kraft == 0) {
             let words = format!(
-                "quorum-state has a vote for {} with directory id {id}, as only dynamic quorums have them, \
-                 and the log says that kraft.version is 0",
+                "quorum-state has a vote for {} with directory id {id}, which only dynamic quorums use, but the log \
+                 says that kraft.version is 0",
                 file.voted_id
             );
             problems.push(problem(words).severity(Severity::Info));

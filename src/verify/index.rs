@@ -43,7 +43,7 @@ impl Index<'_> {
             }
             count = count.saturating_add(1);
             if before.is_some_and(|(r, p)| relative <= r || position <= p) {
-                wrong.add(at, "an entry that does not rise".into());
+                wrong.add(at, "an entry that is out of order".into());
             }
             before = Some((relative, position));
             let offset = self.base.plus(i64::from(relative));
@@ -54,7 +54,7 @@ impl Index<'_> {
                     wrong.add(
                         at,
                         format!(
-                            "an entry of offset {offset} for byte {position}, and the batch there ends at offset {}",
+                            "an entry of offset {offset} for byte {position}, but the batch there ends at offset {}",
                             batch.header().last_offset()
                         ),
                     );
@@ -84,7 +84,7 @@ impl Index<'_> {
             }
             count = count.saturating_add(1);
             if before.is_some_and(|(t, r)| time < t || relative < r) {
-                wrong.add(at, "an entry that does not rise".into());
+                wrong.add(at, "an entry that is out of order".into());
             }
             before = Some((time, relative));
             let offset = self.base.plus(i64::from(relative));
@@ -94,7 +94,7 @@ impl Index<'_> {
                     wrong.add(
                         at,
                         format!(
-                            "an entry of time {time} for offset {offset}, and the batch there has time {}",
+                            "an entry of time {time} for offset {offset}, but the batch there has time {}",
                             batch.header().max_timestamp
                         ),
                     );
@@ -130,7 +130,7 @@ impl Index<'_> {
 
     fn problem(&self, at: usize, words: String) -> Problem {
         let place = Place::file(Arc::clone(self.path)).at(Position(at as u64));
-        Problem::new(Code::BadIndex, place, words).kafka("builds the index again at start")
+        Problem::new(Code::BadIndex, place, words).kafka("rebuilds the index at start")
     }
 
     /// The batch that begins at a byte of the segment.

@@ -175,7 +175,7 @@ pub fn verify(path: &Path, options: &Options, watch: &mut dyn FnMut(Progress)) -
         }
     }
     if let Some(bootstrap) = bootstrap_above(&log) {
-        let role = Role::IgnoredFile("what format wrote for the first leader, not state".into());
+        let role = Role::IgnoredFile("bootstrap records for the first leader, not cluster state".into());
         check_alone(&bootstrap, role, &options, &log, &mut report, &mut progress);
     }
     companion_files::check(&log, &mut report);

@@ -22,7 +22,7 @@ impl Repeats {
     pub(super) fn close(&mut self, problems: &mut Problems) {
         for (_, (mut problem, more)) in std::mem::take(&mut self.0) {
             if more > 0 {
-                problem.summary.push_str(&format!("; the same {more} times more in this file"));
+                problem.summary.push_str(&format!("; repeated {more} more times in this file"));
             }
             problems.push(problem);
         }

@@ -115,7 +115,7 @@ fn one(
     let damaged = if lost(&written) {
         Some("the snapshot is damaged")
     } else if lost(&replayed) {
-        Some("the log is damaged before the snapshot ends, so that replay may lack something")
+        Some("the log is damaged before the snapshot ends, so the replay may be incomplete")
     } else {
         None
     };
@@ -164,7 +164,7 @@ impl<'a> Writer<'a> {
         };
         let below = |level: i16, what: &str| {
             (self.level < level).then(|| {
-                format!("a snapshot at metadata.version {} cannot hold {what}; they come with {level}", self.level)
+                format!("a snapshot at metadata.version {} cannot hold {what}; that needs {level}", self.level)
             })
         };
         match &difference.id {
@@ -198,13 +198,13 @@ fn problem(
     let object = difference.path();
     let mut words = match difference.action {
         Action::Added => {
-            format!("{object} is in the snapshot and not in the log replayed up to its end")
+            format!("{object} is in the snapshot but not in the log replayed up to its end")
         }
         Action::Removed => {
-            format!("{object} is in the log replayed up to the snapshot's end, and not in it")
+            format!("{object} is in the log replayed up to the snapshot's end, but not in the snapshot")
         }
-        Action::Recreated => format!("{object} is another topic in the snapshot than in the log"),
-        Action::Renumbered => format!("{object} has another id in the snapshot than in the log"),
+        Action::Recreated => format!("{object} is a different topic in the snapshot than in the log"),
+        Action::Renumbered => format!("{object} has a different id in the snapshot than in the log"),
         _ => {
             let names: Vec<&str> = difference.fields.iter().map(|field| &*field.name).collect();
             format!("{object} differs in {}", names.join(", "))

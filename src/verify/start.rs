@@ -89,7 +89,7 @@ pub fn hindrances(log: &Log, problems: &Problems) -> Vec<Step> {
     steps.extend(all.clone().filter(dropped).map(|problem| Step {
         does: Does::DropsLog,
         place: problem.place.clone(),
-        words: "deletes the whole log at its next start, and goes on from the snapshot".to_owned(),
+        words: "deletes the whole log at its next start, and continues from the snapshot".to_owned(),
         lost: problem.lost.clone(),
     }));
     if let Some((_, _, path)) = latest_checkpoint(log) {
@@ -153,7 +153,7 @@ fn hangs(problems: &Problems) -> impl Iterator<Item = Step> {
     all.map(|problem| Step {
         does: Does::Hangs,
         place: problem.place.clone(),
-        words: "opens the log and hangs: it waits for the missing records".to_owned(),
+        words: "opens the log, then hangs waiting for the missing records".to_owned(),
         lost: problem.lost.clone(),
     })
 }
@@ -222,7 +222,7 @@ fn cut(log: &Log, problems: &Problems, steps: &mut Vec<Step>) -> (Option<Offset>
         Some(Lost { offsets: Some((from, to)), .. }) => {
             format!(": offsets {from} to {to} are lost")
         }
-        _ if empties(log, left.is_none()) => ": the log is empty then, as that of a new node".to_owned(),
+        _ if empties(log, left.is_none()) => ": the log is then empty, as on a new node".to_owned(),
         _ => ", and loses no whole batch".to_owned(),
     };
     // Kafka: LogLoader recovers a segment without its index by itself, before it looks at the log as a whole.
@@ -240,7 +240,7 @@ fn cut(log: &Log, problems: &Problems, steps: &mut Vec<Step>) -> (Option<Offset>
     steps.push(Step {
         does: Does::CutsLog,
         place: cut.place.clone(),
-        words: format!("cuts {} at byte {position}{later}{gone}{kept}", name(&cut.place)),
+        words: format!("truncates {} at byte {position}{later}{gone}{kept}", name(&cut.place)),
         lost,
     });
     (begin, left.map(|l| l.1))
@@ -427,9 +427,9 @@ fn stops(log: &Log, problems: &Problems, dropped: bool) -> Vec<Step> {
     steps.extend(all().filter(at_state).map(|problem| Step {
         does: Does::StopsAtState,
         words: if problem.kafka.as_deref() == Some(STANDS_DOWN) {
-            "stands down as a controller whenever it leads".to_owned()
+            "resigns whenever it becomes the active controller".to_owned()
         } else {
-            "stops as a controller when it has read all".to_owned()
+            "stops as a controller after loading the log".to_owned()
         },
         place: problem.place.clone(),
         lost: None,

@@ -70,7 +70,7 @@ impl Walk {
         }
         if header.base_timestamp != header.max_timestamp && header.delete_horizon().is_none() {
             let (base, max) = (header.base_timestamp, header.max_timestamp);
-            unusual("times", format!("a batch with two times, {base} and {max}; a leader gives it one"));
+            unusual("times", format!("a batch with two timestamps, {base} and {max}; a leader gives it one"));
         }
         let producer = (header.producer_id, header.producer_epoch, header.base_sequence);
         if producer != (-1, -1, -1) {
@@ -118,7 +118,7 @@ impl Walk {
         }
         if frame_length(record) != u64::from(record.length()) {
             self.repeats.add("record frame", || {
-                let words = "a record with a varint longer than its number needs";
+                let words = "a record with an overlong varint";
                 Problem::new(Code::UnusualEncoding, batch.record_place(record), words)
             });
         }
@@ -181,7 +181,7 @@ impl Walk {
             let words = format!("a control key of {} bytes, or not of version 0", key.len());
             problems.push(
                 Problem::new(Code::UnusualEncoding, place(), words)
-                    .kafka("takes every version for 0 and ignores what follows the type"),
+                    .kafka("treats every version as 0 and ignores what follows the type"),
             );
         }
         if !reading.leftover.is_empty() {
@@ -198,7 +198,7 @@ impl Walk {
         }
         if let Some(version) = control_version(&reading.record).filter(|version| *version != 0) {
             let words = format!(
-                "a control record of type {} that says it is of version {version}; no release writes one",
+                "a control record of type {} with version {version}; no release writes one",
                 reading.type_id
             );
             problems.push(
@@ -321,7 +321,7 @@ impl Odd {
             let words = format!("{name} with {}, at byte {at} of its value", Oddity::NotUtf8);
             problems.push(
                 Problem::new(Code::BadUtf8, place(), words)
-                    .kafka("reads it with replacement characters, and writes those on"),
+                    .kafka("reads it with replacement characters, and keeps them in later snapshots"),
             );
         }
         let Some((oddity, at)) = self.first else {
@@ -333,9 +333,9 @@ impl Odd {
         };
         let words = format!("{name} with {oddity}, at byte {at} of its value{more}");
         let problem =
-            Problem::new(Code::UnusualEncoding, place(), words).kafka("reads it, and would write it otherwise");
+            Problem::new(Code::UnusualEncoding, place(), words).kafka("reads it, but would encode it differently");
         problems.push(match oddity {
-            Oddity::RepeatedTag(_) => problem.severity(Severity::Warning).kafka("the last one counts"),
+            Oddity::RepeatedTag(_) => problem.severity(Severity::Warning).kafka("the last one wins"),
             _ => problem,
         });
     }

@@ -193,10 +193,10 @@ fn a_checkpoint_is_later_only_than_earlier_moments() {
         let mut of_158 = files.filter(|file| file.path.to_string_lossy().contains("158-"));
         of_158.next().map(|file| file.why.clone())
     };
-    let later = Some("later than the moment asked for".to_owned());
+    let later = Some("later than the requested time or offset".to_owned());
     assert_eq!(why(&log), later);
     assert_eq!(why(&log.up_to(Some(Offset(156)))), later);
-    let led_to = Some("an older one and the log lead to the same state".to_owned());
+    let led_to = Some("an older one and the log give the same state".to_owned());
     assert_eq!(why(&log.up_to(Some(Offset(157)))), led_to);
     assert_eq!(why(&log.up_to(None)), led_to);
     assert_eq!(why(&log.up_to(None).up_to(Some(Offset(10)))), later);

@@ -6,9 +6,9 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "aborted-transaction", severity: Severity::Info },
     title: "Metadata transactions that were aborted",
     says: ["metadata transaction was aborted", "metadata transactions were aborted"],
-    meaning: "Records that belong together are written between a begin and an end. These were aborted, mostly \
-              because the controller changed in between, and have no effect.",
-    advice: "Nothing: the new controller does again what is needed. The objects in them were never there.",
+    meaning: "A metadata transaction groups records that must apply together. These were aborted, usually by a \
+              controller failover, and have no effect.",
+    advice: "Nothing: the new controller redoes what is needed. The objects in these transactions never existed.",
     kafka: "OffsetControlManager, AbortTransactionRecord, KIP-868",
     check: Check::State(check),
 };

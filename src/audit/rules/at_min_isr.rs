@@ -5,14 +5,14 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "at-min-isr", severity: Severity::Info },
     title: "Partitions that can lose no more replicas",
     says: [
-        "partition has just as many in-sync replicas as min.insync.replicas",
-        "partitions have just as many in-sync replicas as min.insync.replicas",
+        "partition has exactly min.insync.replicas replicas in sync",
+        "partitions have exactly min.insync.replicas replicas in sync",
     ],
-    meaning: "One more broker that goes, be it for a restart, and producers with acks=all are refused. \
-              kafka-topics --at-min-isr-partitions also counts partitions with a single replica and those \
-              without a leader, which are left out here.",
-    advice: "Bring missing replicas back before the next restart. Where all replicas are in sync, the \
-              partition is meant to have no room: give it more replicas, or a lower min.insync.replicas.",
+    meaning: "If one more broker stops, even for a restart, writes with acks=all fail. kafka-topics \
+              --at-min-isr-partitions also counts partitions with a single replica and those without a leader, which \
+              are left out here.",
+    advice: "Bring missing replicas back before the next restart. If all replicas are in sync, the partition has no \
+             headroom: add replicas, or lower min.insync.replicas.",
     kafka: "TopicCommand.PartitionDescription.isAtMinIsrPartitions, Partition.isAtMinIsr",
     check: Check::Partitions {
         breaks: |case| {

@@ -11,10 +11,10 @@ pub(super) const RULE: Rule = Rule {
     title: "Brokers that are down",
     says: ["broker is down", "brokers are down"],
     meaning: "The controllers fenced the broker: it has stopped, or it cannot reach them. Partitions are offline when \
-              all their complete replicas are on brokers that are down. The others go on with fewer copies, and \
+              all their complete replicas are on brokers that are down. The others continue with fewer copies, and \
               refuse producers with acks=all when fewer than min.insync.replicas are left.",
-    advice: "Start what is down, with its disks as they are. Nothing needs to be reassigned. Do not unregister or \
-             format a broker that partitions wait for.",
+    advice: "Start the brokers with their existing disks. Nothing needs to be reassigned. Do not unregister or format \
+             a broker that offline partitions depend on.",
     kafka: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",
     check: Check::State(check),
 };
@@ -91,8 +91,8 @@ fn steps(context: &Context<'_>, ids: &[i32], offline: Option<(&Topic, i32)>, hit
     let when = if is_only_one { "if a disk is lost" } else { "if all disks are lost" };
     let what = if alive {
         format!(
-            "kafka-leader-election.sh {} --election-type unclean --topic {name} --partition {id}: another replica leads \
-             then, and the records that it lacks are lost",
+            "kafka-leader-election.sh {} --election-type unclean --topic {name} --partition {id}: another replica \
+             becomes leader, and any records it lacks are lost",
             server(context)
         )
     } else if partition.replica_count() > 1 {

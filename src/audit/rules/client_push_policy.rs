@@ -6,12 +6,11 @@ use std::collections::BTreeMap;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "client-push-policy", severity: Severity::Warning },
-    title: "Brokers without the policy for client configs that others have",
-    says: ["broker does not take client configs as others do", "brokers do not take client configs as others do"],
-    meaning: "Clients may push their configs to a broker that has client.configs.policy.class.name set (a \
-              draft). Where it is not set the broker does not offer it, and where it is another class it \
-              judges otherwise: what is known of a client depends on the broker that it talks to.",
-    advice: "Set client.configs.policy.class.name alike on every broker.",
+    title: "Brokers with a different client config policy",
+    says: ["broker has a different client config policy than the others", "brokers have a different client config policy than the others"],
+    meaning: "Clients can push their configs to brokers that set client.configs.policy.class.name (a draft). If \
+              brokers differ in this setting, the result depends on which broker a client connects to.",
+    advice: "Set client.configs.policy.class.name to the same value on every broker.",
     kafka: "client.configs.policy.class.name",
     check: Check::State(check),
 };

@@ -6,15 +6,14 @@ use std::collections::BTreeMap;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "client-push-size", severity: Severity::Warning },
-    title: "Brokers that take client configs of another size than others",
+    title: "Brokers with a different size limit for client configs",
     says: [
-        "broker takes client configs of another size than others",
-        "brokers take client configs of another size than others",
+        "broker has a different size limit for client configs",
+        "brokers have a different size limit for client configs",
     ],
-    meaning: "A client whose configs are larger than client.configs.max.bytes of the broker that it talks to \
-              (a draft) gets CONFIG_TOO_LARGE there, and none elsewhere. Only brokers with a policy for client \
-              configs are compared.",
-    advice: "Set client.configs.max.bytes alike on every broker.",
+    meaning: "A client whose configs exceed client.configs.max.bytes (a draft) gets CONFIG_TOO_LARGE from some \
+              brokers but not from others. Only brokers with a client config policy are compared.",
+    advice: "Set client.configs.max.bytes to the same value on every broker.",
     kafka: "client.configs.max.bytes",
     check: Check::State(check),
 };
@@ -37,7 +36,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     };
     for (broker, size) in sizes.iter().filter(|(_, size)| size != common) {
         let others = match others {
-            1 => "another broker takes".to_owned(),
+            1 => "another broker allows".to_owned(),
             others => format!("{others} others take"),
         };
         let what = format!("{size} bytes; {others} {common}");

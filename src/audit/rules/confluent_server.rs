@@ -5,8 +5,8 @@ use crate::text::{Thousands, counted};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "confluent-server", severity: Severity::Info },
-    title: "A cluster of Confluent Server",
-    says: ["cluster is of Confluent Server", "clusters are of Confluent Server"],
+    title: "A cluster that runs Confluent Server",
+    says: ["cluster runs Confluent Server", "clusters run Confluent Server"],
     meaning: "Confluent Server has features and record types of its own. kraftlens shows these records, but does not \
               know what they do. Apache Kafka does not start on such a log.",
     advice: "Nothing, as long as Confluent Server runs it.",

@@ -6,7 +6,7 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "cordoned-broker", severity: Severity::Info },
     title: "Brokers with cordoned log directories",
     says: ["broker has cordoned log directories", "brokers have cordoned log directories"],
-    meaning: "New replicas are not placed in a cordoned directory, and none on a broker that has no other. \
+    meaning: "New replicas are not placed in a cordoned directory, or on a broker whose directories are all cordoned. \
               Topics cannot be created when too few brokers are left.",
     advice: "Nothing, while directories are being emptied. Afterwards take them out of log.dirs or out of \
               cordoned.log.dirs.",

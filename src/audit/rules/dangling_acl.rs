@@ -6,10 +6,10 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "dangling-acl", severity: Severity::Info },
     title: "ACLs on topics and tokens that do not exist",
-    says: ["ACL guards a topic or token that does not exist", "ACLs guard topics or tokens that do not exist"],
-    meaning: "ACLs stay when a topic is deleted. Whoever creates a topic of that name later lets the same users \
-              in. ACLs may also be there before their topic is.",
-    advice: "If the topic is not to come, remove its ACLs with kafka-acls.sh --remove --topic NAME.",
+    says: ["ACL refers to a topic or token that does not exist", "ACLs refer to topics or tokens that do not exist"],
+    meaning: "ACLs survive the deletion of a topic, and apply to any later topic with the same name. They may also \
+              have been created ahead of the topic.",
+    advice: "If the topic will not be created, remove its ACLs with kafka-acls.sh --remove --topic NAME.",
     kafka: "AclControlManager, ReplicationControlManager.deleteTopic",
     check: Check::State(check),
 };

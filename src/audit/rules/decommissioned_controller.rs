@@ -7,9 +7,9 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-controller", severity: Severity::Info },
     title: "Controllers that are decommissioned",
     says: ["controller is decommissioned", "controllers are decommissioned"],
-    meaning: "Its registration names the feature __decommissioned_controller, which a patched Kafka writes because \
+    meaning: "Its registration lists the feature __decommissioned_controller, which a patched Kafka writes because \
               nothing removes a registration below metadata.version 4.4-IV2 (33). Patched Kafka ignores the \
-              controller when it decides on an upgrade; stock Kafka still asks what it supports.",
+              controller when it decides on an upgrade; stock Kafka still checks what it supports.",
     advice: "Take the id out of controller.quorum.voters on every node. To delete the registration, raise \
              metadata.version to 4.4-IV2 and run kafka-cluster.sh unregister-controller --id N.",
     kafka: "KAFKA-20395, KIP-1312, FeatureControlManager, QuorumFeatures",

@@ -12,10 +12,10 @@ pub(super) const RULE: Rule = Rule {
         "controllers led the quorum although they were decommissioned",
     ],
     meaning: "A controller that leads is a voter and in use, but patched Kafka ignores it when it decides on an \
-              upgrade: a level may be finalised that this voter cannot read.",
-    advice: "Do not raise any feature. Restart the controller: it then registers again and counts again. If it is \
-             to go, remove it from the quorum first, with kafka-metadata-quorum.sh remove-controller or by taking \
-             it out of controller.quorum.voters on every node.",
+              upgrade: a level may be finalized that this voter cannot read.",
+    advice: "Do not raise any feature. Restart the controller: it then registers again and counts again. To retire \
+             it, remove it from the quorum first, with kafka-metadata-quorum.sh remove-controller or by taking it out \
+             of controller.quorum.voters on every node.",
     kafka: "LeaderChangeMessage, KAFKA-20395",
     check: Check::State(check),
 };

@@ -4,10 +4,10 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-no-ranges", severity: Severity::Warning },
-    title: "Decommissioned controllers without ranges of features",
+    title: "Decommissioned controllers without feature ranges",
     says: [
-        "decommissioned controller lists no feature that it supports",
-        "decommissioned controllers list no feature that they support",
+        "decommissioned controller lists no supported features",
+        "decommissioned controllers list no supported features",
     ],
     meaning: "No known patch writes the feature __decommissioned_controller alone: it keeps the ranges of the \
               others, or opens them. Kafka reads a feature that is not listed as 0 to 0, so this registration \

@@ -6,12 +6,12 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-twice", severity: Severity::Warning },
     title: "Controllers that were decommissioned twice",
     says: [
-        "controller was decommissioned again without a registration between",
-        "controllers were decommissioned again without a registration between",
+        "controller was decommissioned twice without registering in between",
+        "controllers were decommissioned twice without registering in between",
     ],
     meaning: "A patched Kafka writes nothing for a controller that is decommissioned already. A second record means \
               that something else wrote one, or that the leader did not know of the first.",
-    advice: "Compare both records: the later one counts, and may have other ranges than the first.",
+    advice: "Compare both records: the later one wins, and its feature ranges may differ.",
     kafka: "RegisterControllerRecord, KAFKA-20395",
     check: Check::State(check),
 };

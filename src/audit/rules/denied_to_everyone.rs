@@ -7,13 +7,13 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "denied-to-everyone", severity: Severity::Warning },
     title: "ACLs that shut everyone out",
     says: [
-        "ACL denies everyone every operation on everything of a kind",
-        "ACLs deny everyone every operation on everything of a kind",
+        "ACL denies everyone every operation on a whole resource type",
+        "ACLs deny everyone every operation on a whole resource type",
     ],
-    meaning: "What denies is stronger than whatever allows. With such an ACL only super users have access to \
-              resources of this kind, and ACLs that allow something there have no effect.",
-    advice: "Unless that is meant, remove it with kafka-acls.sh --remove. What no ACL allows is denied without it, \
-             while allow.everyone.if.no.acl.found is false.",
+    meaning: "DENY overrides ALLOW. With this ACL only super users can access resources of this type, and ALLOW ACLs \
+              on them have no effect.",
+    advice: "Unless this is intended, remove it with kafka-acls.sh --remove. Access is denied by default as long as \
+             allow.everyone.if.no.acl.found is false.",
     kafka: "StandardAuthorizerData.authorize, StandardAcl",
     check: Check::State(check),
 };

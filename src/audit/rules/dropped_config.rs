@@ -8,15 +8,14 @@ use crate::text::shell_word;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "dropped-config", severity: Severity::Info },
-    title: "Configs that Kafka 4.2 and later leave out",
-    says: ["config is left out by Kafka 4.2 and later", "configs are left out by Kafka 4.2 and later"],
-    meaning: "From 4.2 on a node skips configs of topics, groups and client metrics whose key it does not know, \
-              and all of broker loggers, silently. They are in the log, have no effect, and are gone with \
-              the next snapshot. Kafka 4.0 and 4.1 keep them, and refuse every change of a topic's configs as long \
-              as one of its keys is unknown to them.",
-    advice: "Delete the key with kafka-configs.sh --alter --delete-config KEY while the cluster runs 3.9 or before; \
-             on 4.0 and 4.1 upgrade to 4.2 or later. If Kafka never had the key, look for a misspelt one, or for \
-             software that was to read it.",
+    title: "Configs that Kafka 4.2 and later drop",
+    says: ["config is dropped by Kafka 4.2 and later", "configs are dropped by Kafka 4.2 and later"],
+    meaning: "Since 4.2, nodes silently skip unknown topic, group and client metrics configs, and all broker logger \
+              configs. These have no effect, and disappear with the next snapshot. Kafka 4.0 and 4.1 keep them, but \
+              reject any config change to a topic that has an unknown key.",
+    advice: "Delete the key with kafka-configs.sh --alter --delete-config KEY while the cluster runs 3.9 or earlier; \
+             on 4.0 and 4.1 upgrade to 4.2 or later. If Kafka never had the key, look for a typo, or for other \
+             software that reads it.",
     kafka: "DefaultSupportedConfigChecker, ConfigurationDelta, KAFKA-19851",
     check: Check::State(check),
 };
@@ -30,7 +29,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
                 let known = Scope::of(kind).and_then(|scope| config(scope, key));
                 let what = match known {
                     Some(known) => format!("gone after {}", known.last),
-                    None => "no key that Kafka knows there".to_owned(),
+                    None => "Kafka has no such key for this resource".to_owned(),
                 };
                 (Id::Config(resource.clone(), key.clone()), Some(*at), what)
             });
@@ -57,6 +56,6 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         shell_word(&resource.name),
         shell_word(key)
     );
-    hits.step("Kafka 3.9 or before", command);
+    hits.step("Kafka 3.9 or earlier", command);
     hits.step("Kafka 4.0 or 4.1", "upgrade to 4.2 or later");
 }

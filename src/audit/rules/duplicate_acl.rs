@@ -4,12 +4,12 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "duplicate-acl", severity: Severity::Info },
-    title: "ACLs that say what another one says",
-    says: ["ACL says exactly what an older one says", "ACLs say exactly what older ones say"],
-    meaning: "They differ in nothing but their ids. Kafka does not add an ACL that is there, so that something \
-              else wrote them; they cost time at each start and say nothing.",
-    advice: "kafka-acls.sh --remove takes all of one text away at once: remove it and add it again. Clients \
-             that need it are refused for that moment.",
+    title: "Duplicate ACLs",
+    says: ["ACL duplicates an older one", "ACLs duplicate older ones"],
+    meaning: "They differ only in their ids. Kafka never adds an ACL that already exists, so something else wrote \
+              them. They slow down startup and have no effect.",
+    advice: "kafka-acls.sh --remove deletes all duplicates at once, so remove the ACL and add it again. Clients that \
+             need it are denied in between.",
     kafka: "AclControlManager, StandardAcl",
     check: Check::State(check),
 };

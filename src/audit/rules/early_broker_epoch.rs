@@ -9,8 +9,8 @@ pub(super) const RULE: Rule = Rule {
         "broker has an epoch above the offset of its registration",
         "brokers have epochs above the offsets of their registrations",
     ],
-    meaning: "A broker's epoch is the offset at which the controller answered its registration, so that it \
-              is never above that of the record. This one was damaged, or comes from another log.",
+    meaning: "A broker's epoch is the offset at which the controller answered its registration, so it never exceeds \
+              the record's offset. This one was damaged, or comes from another log.",
     advice: "Compare the copies of other controllers with kraftlens compare. A restart of the broker gives \
               it a new epoch.",
     kafka: "QuorumController.registerBroker",

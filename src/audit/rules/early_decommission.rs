@@ -5,13 +5,13 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "early-decommission", severity: Severity::Warning },
-    title: "Controllers that were decommissioned before controllers register",
+    title: "Controllers that were decommissioned below metadata.version 3.7-IV0",
     says: [
         "controller was decommissioned below metadata.version 3.7-IV0 (15)",
         "controllers were decommissioned below metadata.version 3.7-IV0 (15)",
     ],
-    meaning: "Below metadata.version 3.7-IV0 controllers have no registration that could say so: snapshots cannot \
-              hold the record, and a patched Kafka does not write it.",
+    meaning: "Below metadata.version 3.7-IV0 controllers do not register: snapshots cannot hold the record, and a \
+              patched Kafka does not write it.",
     advice: "Find out what wrote this record. If the controller still blocks an upgrade at 3.7-IV0 or above, \
              decommission it again.",
     kafka: "MetadataVersion.isControllerRegistrationSupported, KAFKA-20395",

@@ -12,17 +12,17 @@ use crate::text::listed;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "elr-min-isr", severity: Severity::Error },
-    title: "Settings of min.insync.replicas that eligible leader replicas forbid",
+    title: "min.insync.replicas settings that conflict with eligible leader replicas",
     says: [
         "setting of min.insync.replicas breaks eligible leader replicas",
         "settings of min.insync.replicas break eligible leader replicas",
     ],
-    meaning: "With eligible.leader.replicas.version 1 the controller decides by one min.insync.replicas who may \
-              lead without loss. So the cluster must have a default, and no broker a value of its own: that \
-              broker lets producers go on with another number of copies than the controller counts with. \
-              Kafka refuses to set it.",
+    meaning: "With eligible.leader.replicas.version 1 the controller uses min.insync.replicas to decide which \
+              replicas can lead without loss. This needs a cluster-wide default and no per-broker values. Otherwise a \
+              broker acknowledges writes with a different number of copies than the controller assumes. Kafka refuses \
+              to set such a value.",
     advice: "Set the default with kafka-configs.sh --alter --entity-type brokers --entity-default --add-config \
-             min.insync.replicas=2. Remove that of a broker with --entity-name N --delete-config \
+             min.insync.replicas=2. Remove a per-broker value with --entity-name N --delete-config \
              min.insync.replicas.",
     kafka: "ConfigurationControlManager.maybeGenerateElrSafetyRecords, KIP-966",
     check: Check::State(check),
@@ -55,14 +55,14 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         }
         let default =
             default.as_ref().map_or_else(|| "no default".to_owned(), |default| format!("a default of {default}"));
-        let what = format!("{value}, and the cluster has {default}");
+        let what = format!("{value}, but the cluster default is {default}");
         hits.add(&Id::Config(resource.clone(), MIN_ISR.into()), at, what);
         own.push(&resource.name);
     }
     let set = format!("kafka-configs.sh {} --alter --entity-type brokers", server(context));
     if default.is_none() {
         let resource = Resource { kind: ConfigResourceType::BROKER.0, name: "".into() };
-        let what = "not set, so that every node has its own";
+        let what = "not set, so every node uses its own value";
         let at = image.features().record(ELR_VERSION);
         hits.add(&Id::Config(resource, MIN_ISR.into()), at, what);
         hits.step(None, format!("{set} --entity-default --add-config {MIN_ISR}=2"));

@@ -6,8 +6,8 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "elr-without-feature", severity: Severity::Warning },
     title: "Eligible leader replicas while the feature is off",
     says: [
-        "partition has eligible leader replicas, and the feature is off",
-        "partitions have eligible leader replicas, and the feature is off",
+        "partition has eligible leader replicas, but the feature is off",
+        "partitions have eligible leader replicas, but the feature is off",
     ],
     meaning: "With eligible.leader.replicas.version 0 the next snapshot leaves these lists out: nodes that start \
               from it do not know who may lead without loss, others still do.",

@@ -9,8 +9,8 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "expired-token", severity: Severity::Info },
     title: "Delegation tokens that have expired",
     says: ["delegation token has expired", "delegation tokens have expired"],
-    meaning: "Nobody can log in with them. The active controller removes them once an hour; where none has run \
-              since, they stay. Expired is what was so when the last record was written, or at --now.",
+    meaning: "Nobody can log in with them. The active controller removes them once an hour. Expiry is checked against \
+              the time of the last record, or --now.",
     advice: "Nothing. If they stay while a controller runs, see whether delegation.token.secret.key is set on \
              every controller.",
     kafka: "DelegationTokenControlManager.sweepExpiredDelegationTokens",

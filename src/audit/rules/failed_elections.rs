@@ -5,14 +5,14 @@ use crate::text::listed;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "failed-elections", severity: Severity::Warning },
-    title: "Controllers that tried to elect a leader again and again",
-    says: ["controller tried to elect a leader again and again", "controllers tried to elect a leader again and again"],
-    meaning: "quorum-state counts an epoch for each election, and the log has a record of each leader. Many epochs \
-              without one mean that this controller did not reach a majority of the voters for long.",
-    advice: "Start the other voters. If they are up, see in their logs why they refuse each other: host names and \
-             ports of controller.quorum.voters, certificates, or the login. Controllers cannot log in to each other \
-             with SCRAM when none of them leads, because the users are in the metadata log: use SASL/PLAIN or TLS \
-             client certificates on the controller listener. Do not format, and do not delete quorum-state.",
+    title: "Controllers that repeatedly failed to elect a leader",
+    says: ["controller repeatedly failed to elect a leader", "controllers repeatedly failed to elect a leader"],
+    meaning: "Every election raises the epoch in quorum-state, and every leader writes a record to the log. Many \
+              epochs without such a record mean that this controller could not reach a majority for a long time.",
+    advice: "Start the other voters. If they are up, check their logs for connection errors: host names and ports of \
+             controller.quorum.voters, certificates, or authentication. Controllers cannot log in to each other with \
+             SCRAM when none of them leads, because the users are in the metadata log: use SASL/PLAIN or TLS client \
+             certificates on the controller listener. Do not format, and do not delete quorum-state.",
     kafka: "QuorumState, CandidateState, KIP-900",
     check: Check::State(check),
 };
@@ -42,7 +42,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let others =
         if others.is_empty() { "the other voters".to_owned() } else { format!("controllers {}", listed(&others)) };
     hits.step(None, format!("start {others}; do not format, and do not delete quorum-state"));
-    let words = "see in their logs why they refuse each other: addresses, certificates, or the login";
+    let words = "check their logs for connection errors: addresses, certificates or authentication";
     hits.step("if they run", words);
     let words = "use SASL/PLAIN or TLS client certificates between controllers: SCRAM users are in the metadata log, which \
                  nobody has read while there is no leader";

@@ -5,13 +5,13 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "falling-epoch", severity: Severity::Error },
-    title: "Partitions whose epochs fell",
-    says: ["partition has an epoch that fell", "partitions have epochs that fell"],
-    meaning: "Epochs of a partition only rise. Brokers that know the higher leader epoch take the new leader for \
-              one of the past: they do not follow it and refuse what it says. No controller writes this; the \
-              records of another cluster or of an older copy may have come into the log.",
-    advice: "Compare the copies of all controllers with `kraftlens compare`. If all have it, restart the \
-             brokers that hold the partition, so that they take it as it is now.",
+    title: "Partitions whose epochs went backwards",
+    says: ["partition has an epoch that went backwards", "partitions have epochs that went backwards"],
+    meaning: "Partition epochs only increase. Brokers that saw the higher leader epoch treat the new leader as stale \
+              and do not follow it. No controller writes this: the log may contain records from another cluster or an \
+              older copy.",
+    advice: "Compare the copies of all controllers with `kraftlens compare`. If all have it, restart the brokers that \
+             hold the partition, so that they load its current state.",
     kafka: "PartitionRegistration.merge, Partition.makeLeader",
     check: Check::Log(|| Box::new(PastOfPartitions::new(fell, |_, _| false))),
 };

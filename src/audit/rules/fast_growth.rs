@@ -8,9 +8,9 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "fast-growth", severity: Severity::Warning },
     title: "Logs that grow by more than 1 GiB a day",
     says: ["log grows by more than 1 GiB a day", "logs grow by more than 1 GiB a day"],
-    meaning: "An idle cluster writes about 12 MiB a day, a busy one some hundred. More comes from something that \
-              changes all the time: brokers that come and go, topics that are made and deleted by a program, \
-              configs that an operator writes in a loop. Only logs of an hour or more are checked.",
+    meaning: "An idle cluster writes about 12 MiB a day, a busy one a few hundred. More than that means constant \
+              churn: flapping brokers, automated topic creation and deletion, or configs that an operator writes in a \
+              loop. Only logs of an hour or more are checked.",
     advice: "See what grows with `kraftlens growth`, and who wrote it with kraftlens records --type TYPE.",
     kafka: "QuorumController, KIP-876",
     check: Check::State(check),
@@ -39,6 +39,6 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         let share = tally.bytes as f64 * 100.0 / growth.bytes().max(1) as f64;
         format!("; {share:.0} % are {}", name.unwrap_or("other records"))
     });
-    let what = format!("{:#} a day, by {} of log{most}", ByteSize(a_day), Span(growth.written()));
+    let what = format!("{:#} a day, based on {} of log{most}", ByteSize(a_day), Span(growth.written()));
     hits.add_file(segment.path(), None, what);
 }

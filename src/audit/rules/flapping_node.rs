@@ -7,14 +7,13 @@ use std::collections::BTreeSet;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "flapping-node", severity: Severity::Warning },
-    title: "Brokers and controllers that register again and again",
-    says: ["node registers again and again", "nodes register again and again"],
-    meaning: "Each registration is a start of the process, and ends what the one before could do: its heartbeats \
-              are refused for their old epoch. When processes take turns, several run under one node.id. Reported \
-              when a node registers again five times within ten minutes each, or when a process comes back after \
-              another one.",
-    advice: "Look at the log of the node for why it stops. If it registers from several hosts, stop all but \
-             one, and give the others a node.id of their own.",
+    title: "Brokers and controllers that keep re-registering",
+    says: ["node keeps re-registering", "nodes keep re-registering"],
+    meaning: "Each registration is a process start, and invalidates the epoch of the previous process. If processes \
+              alternate, several of them share one node.id. Reported after five registrations at most ten minutes \
+              apart, or when an earlier process comes back.",
+    advice: "Check the node's server log to see why it stops. If it registers from several hosts, stop all but one, \
+             and give the others their own node.id.",
     kafka: "ClusterControlManager.registerBroker, BrokerHeartbeatManager",
     check: Check::State(check),
 };
@@ -39,7 +38,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             let hosts: Vec<&str> = hosts.into_iter().take(NAMED).collect();
             let processes = counted(node.processes.len(), "process runs", "processes run");
             hits.headline(format!("{processes} as {}, on {}", key.words(None), listed(&hosts)));
-            hits.step(None, "stop all but one, and give the others a node.id of their own");
+            hits.step(None, "stop all but one, and give the others their own node.id");
         }
     }
 }
@@ -65,7 +64,7 @@ fn words(node: &Registrations, flapping: &Flapping) -> String {
             format!("{} at {host} ({})", process.incarnation, counted(process.times, "registration", "registrations"))
         });
         let of: Vec<String> = of.collect();
-        words.push_str(&format!("; processes take turns under this id: {}", of.join(", ")));
+        words.push_str(&format!("; several processes use this id: {}", of.join(", ")));
     }
     words
 }

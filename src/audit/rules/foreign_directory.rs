@@ -8,16 +8,16 @@ pub(super) const RULE: Rule = Rule {
         "partition has a replica in a log directory of another broker",
         "partitions have replicas in log directories of other brokers",
     ],
-    meaning: "The directory id of a replica is registered by another broker than the one that holds the \
-              replica. A disk was moved between nodes, or copied.",
-    advice: "Give each log directory to one node only. Take the disk back to its node, or format it again so that \
-             it gets an id of its own.",
+    meaning: "The replica's directory id is registered by a different broker. A disk was moved or copied between \
+              nodes.",
+    advice: "Give each log directory to one node only. Move the disk back to its node, or format it again so that it \
+             gets a new id.",
     kafka: "ClusterControlManager.registerBroker, DirectoryId, KIP-858",
     check: Check::Partitions {
         breaks: |case| case.replicas_where(is).next().is_some(),
         tell: |case| {
             let on = case.context.brokers.words(case.replicas_where(is));
-            (case.partition.last(), format!("on broker {on}, in a directory of another one"))
+            (case.partition.last(), format!("on broker {on}, in another broker's directory"))
         },
         parts: &[],
     },

@@ -7,18 +7,18 @@ use std::collections::BTreeSet;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "frequent-elections", severity: Severity::Warning },
-    title: "Times in which the quorum elected a leader again and again",
+    title: "Frequent controller elections",
     says: [
         "period in which the active controller kept changing",
         "periods in which the active controller kept changing",
     ],
-    meaning: "A healthy quorum keeps its leader for weeks. While there is none nothing can change: no partition gets \
-              a leader, no topic is created. Reported from six elections in a row on, each at most 15 minutes after \
-              the one before. Elections beside the start of a controller do not count.",
-    advice: "Look in the logs of the controllers for what came before each election: a fetch timeout, or a leader \
-             that resigned. The usual causes are a slow disk under the metadata log, too little CPU, long pauses, or \
-             a network that drops connections. Until that is cured, a higher controller.quorum.fetch.timeout.ms \
-             (default: 2000) helps.",
+    meaning: "A healthy quorum keeps its leader for weeks. Without a leader nothing can change: no partition gets a \
+              leader, no topic is created. Reported after six elections at most 15 minutes apart. Elections around a \
+              controller restart do not count.",
+    advice: "Check the controller logs for what preceded each election: a fetch timeout, or a leader that resigned. \
+             The usual causes are a slow disk under the metadata log, too little CPU, long GC pauses, or a network \
+             that drops connections. Until that is fixed, a higher controller.quorum.fetch.timeout.ms (default: 2000) \
+             helps.",
     kafka: "LeaderChangeMessage, KafkaRaftClient",
     check: Check::State(check),
 };

@@ -7,10 +7,10 @@ use crate::text::{Thousands, listed};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "gone-broker", severity: Severity::Warning },
-    title: "Brokers that are registered and seem to be gone",
-    says: ["broker is registered and seems to be gone", "brokers are registered and seem to be gone"],
-    meaning: "The broker has been down for a day or longer while the cluster went on, and no partition waits for it. \
-              Its registration stays, and still decides which upgrades are accepted.",
+    title: "Brokers that are registered but seem to be gone",
+    says: ["broker is registered but seems to be gone", "brokers are registered but seem to be gone"],
+    meaning: "The broker has been down for a day or longer while the cluster kept running, and no partition depends \
+              on it. Its registration stays, and still decides which upgrades are accepted.",
     advice: "If the broker will not come back, move its replicas elsewhere with \
              kafka-reassign-partitions.sh, then remove it with kafka-cluster.sh unregister --id N.",
     kafka: "ClusterControlManager, UnregisterBrokerRecord",
@@ -50,14 +50,14 @@ pub(super) fn is_gone(context: &Context<'_>, broker: &Broker, placed: &Placement
 /// What still hangs on it.
 fn left(placed: &Placement<'_>) -> String {
     match placed.first {
-        None => "safe to unregister: no partition names it".to_owned(),
+        None => "safe to unregister: it has no replicas".to_owned(),
         Some((topic, id)) if placed.replicas == 1 => {
             format!("still holds a replica of {}-{id}", topic.name())
         }
         Some((topic, id)) if placed.replicas > 0 => {
             let count = Thousands(placed.replicas);
-            format!("still holds {count} replicas, the first of {}-{id}", topic.name())
+            format!("still holds {count} replicas, starting with {}-{id}", topic.name())
         }
-        Some((topic, id)) => format!("a reassignment of {}-{id} still names it", topic.name()),
+        Some((topic, id)) => format!("a reassignment of {}-{id} still includes it", topic.name()),
     }
 }

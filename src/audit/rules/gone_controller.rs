@@ -10,12 +10,12 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "gone-controller", severity: Severity::Warning },
     title: "Controllers that are registered but not voters",
     says: ["controller is registered but not a voter", "controllers are registered but not voters"],
-    meaning: "It left the quorum, or waits to be added to it. Nothing fences a controller, so that its \
-              registration stays for ever, and what it says of features still decides whether an upgrade is \
-              accepted.",
+    meaning: "It left the quorum, or has not been added yet. Controllers are never fenced, so its registration stays, \
+              and its supported feature ranges can still block an upgrade.",
     advice: "If it will not come back, remove the registration: from metadata.version 4.4-IV2 on with \
-             kafka-cluster.sh unregister-controller --id N. Below that stock Kafka has no way but a start of that node on newer software; a patched one \
-             decommissions it with kafka-cluster.sh decommission-controller --controller-id N.",
+             kafka-cluster.sh unregister-controller --id N. Below that level, stock Kafka needs the node to start \
+             once on the newer release. Patched Kafka can decommission it with kafka-cluster.sh \
+             decommission-controller --controller-id N.",
     kafka: "QuorumFeatures, ClusterControlManager, KAFKA-20395",
     check: Check::State(check),
 };

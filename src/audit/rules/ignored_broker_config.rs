@@ -9,14 +9,14 @@ use crate::text::shell_word;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "ignored-broker-config", severity: Severity::Warning },
-    title: "Dynamic configs that brokers leave out",
-    says: ["dynamic config of brokers has no effect", "dynamic configs of brokers have no effect"],
-    meaning: "Brokers ignore such a config when they start, with a line in their log: the value is not allowed, or the \
-              key cannot be set there. The default of all brokers is in force then, or else the configuration file. \
+    title: "Dynamic configs that brokers ignore",
+    says: ["dynamic broker config has no effect", "dynamic broker configs have no effect"],
+    meaning: "Brokers ignore such a config when they start, with a line in their log: the value is not allowed, or \
+              the key cannot be set there. They fall back to the cluster default, then to the configuration file. \
               Checked against Kafka 4.4.",
-    advice: "Set a value that is allowed, or delete the config with kafka-configs.sh --alter --entity-type brokers \
-             --delete-config KEY and --entity-name ID or --entity-default; what is to hold then belongs into the \
-             configuration files.",
+    advice: "Set a valid value, or delete the config with kafka-configs.sh --alter --entity-type brokers \
+             --delete-config KEY and --entity-name ID or --entity-default. Static settings belong in \
+             server.properties.",
     kafka: "DynamicBrokerConfig, AbstractKafkaConfig",
     check: Check::State(check),
 };
@@ -58,8 +58,8 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             hits.step(
                 None,
                 format!(
-                    "set a value that is allowed, or delete it: kafka-configs.sh {server} --alter --entity-type brokers \
-                     {of} --delete-config {}",
+                    "set a valid value, or delete it: kafka-configs.sh {server} --alter --entity-type brokers {of} \
+                     --delete-config {}",
                     shell_word(&keys)
                 ),
             );

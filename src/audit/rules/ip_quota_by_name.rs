@@ -6,12 +6,12 @@ use std::sync::Arc;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "ip-quota-by-name", severity: Severity::Warning },
-    title: "Quotas of addresses that are given by name",
+    title: "IP quotas set for a host name",
     says: ["quota is for a host name, not for an address", "quotas are for host names, not for addresses"],
-    meaning: "A broker looks the name up when it starts. When that fails it stops reading quotas there: some of \
-              other users, clients and addresses do not hold on it either, with one line in its log.",
+    meaning: "A broker resolves the name at startup. If that fails, it logs one line and stops loading quotas, so \
+              some unrelated quotas are not enforced either.",
     advice: "Set the quota for the address with kafka-configs.sh --alter --entity-type ips --entity-name ADDRESS, and \
-             delete that of the name while it can still be looked up.",
+             delete the host name's quota while the name still resolves.",
     kafka: "ClientQuotaMetadataManager.handleIpQuota, DynamicClientQuotaPublisher",
     check: Check::State(check),
 };

@@ -8,8 +8,8 @@ pub(super) const RULE: Rule = Rule {
         "partition has a replica in a log directory that failed",
         "partitions have replicas in log directories that failed",
     ],
-    meaning: "The broker said that the directory is lost (the reserved id LOST), and cannot serve these \
-              replicas. They stay offline until the directory is back or they are moved.",
+    meaning: "The broker reported the directory as failed (the reserved id LOST), and cannot serve these replicas. \
+              They stay offline until the directory is back or they are moved.",
     advice: "Repair or replace the disk and restart the broker: replicas whose directory is lost are copied again \
              from their leaders. Or move them to other brokers with kafka-reassign-partitions.sh.",
     kafka: "DirectoryId.LOST, ReplicationControlManager.handleAssignReplicasToDirs, KIP-858",

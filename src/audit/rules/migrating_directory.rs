@@ -3,10 +3,10 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "migrating-directory", severity: Severity::Info },
-    title: "Replicas that were placed before there were directory ids",
+    title: "Replicas that predate directory ids",
     says: [
-        "partition has a replica that was placed before there were directory ids",
-        "partitions have replicas that were placed before there were directory ids",
+        "partition has a replica that predates directory ids",
+        "partitions have replicas that predate directory ids",
     ],
     meaning: "From metadata.version 3.7-IV2 on each broker reports the directory of its replicas. These still have \
               the reserved id MIGRATING: the broker has not come up since, or has a single directory and never had \

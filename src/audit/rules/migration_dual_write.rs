@@ -6,17 +6,17 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-dual-write", severity: Severity::Warning },
-    title: "A migration from ZooKeeper that waits to be finished",
+    title: "A migration from ZooKeeper that is still in dual-write mode",
     says: [
-        "migration from ZooKeeper has copied all and waits to be finished",
-        "migrations from ZooKeeper have copied all and wait to be finished",
+        "migration from ZooKeeper has copied the metadata, but is not finalized",
+        "migrations from ZooKeeper have copied the metadata, but are not finalized",
     ],
-    meaning: "The metadata is here, and every change is written to ZooKeeper, too, so that there is a way back. \
-              Kafka 4.0 cannot finish a migration, and brokers in ZooKeeper mode cannot join it. In a log that 3.4 \
-              wrote this state is the one before: nothing was copied yet.",
-    advice: "Restart each broker that is named in KRaft mode. When none is left, take \
-             zookeeper.metadata.migration.enable and zookeeper.connect out of the controllers and restart them \
-             one by one: that finishes it, and there is no way back.",
+    meaning: "The metadata is here, and every change is written to ZooKeeper, too, so you can still roll back. Kafka \
+              4.0 cannot finish a migration, and brokers in ZooKeeper mode cannot join it. In a log written by 3.4 \
+              this state means that nothing was copied yet.",
+    advice: "Restart each listed broker in KRaft mode. When none is left, take zookeeper.metadata.migration.enable \
+             and zookeeper.connect out of the controllers and restart them one by one: that finishes it, and there is \
+             no way back.",
     kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
     check: Check::State(|context, hits| {
         if !copied_nothing(context) {

@@ -13,7 +13,7 @@ pub(super) const RULE: Rule = Rule {
         "brokers are still in ZooKeeper mode, but the migration is over",
     ],
     meaning: "The migration was finished before the broker had restarted in KRaft mode. It gets no more updates: it \
-              serves what it knew, and its replicas fall behind.",
+              serves stale metadata, and its replicas fall behind.",
     advice: "Restart the broker in KRaft mode: with process.roles=broker, and without \
              zookeeper.metadata.migration.enable and zookeeper.connect. If it is gone, move its replicas with \
              kafka-reassign-partitions.sh and remove it with kafka-cluster.sh unregister --id N.",

@@ -7,16 +7,16 @@ use crate::text::Thousands;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-never-began", severity: Severity::Error },
-    title: "Brokers that wait for a migration from ZooKeeper which cannot begin",
+    title: "Brokers in ZooKeeper mode whose migration cannot start",
     says: [
-        "broker waits for a migration from ZooKeeper that never began and cannot begin",
-        "brokers wait for a migration from ZooKeeper that never began and cannot begin",
+        "broker expects a migration from ZooKeeper that cannot start",
+        "brokers expect a migration from ZooKeeper that cannot start",
     ],
     meaning: "The controllers were first started without zookeeper.metadata.migration.enable, and Kafka never \
-              migrates into such a cluster. Topics, configs and ACLs are in ZooKeeper alone. A broker that is \
-              restarted in KRaft mode finds none of its partitions here, takes them all for strays, and puts \
-              them aside or deletes them.",
-    advice: "Restart no broker in KRaft mode: leave them all in ZooKeeper mode, where they serve as before. Stop \
+              migrates into such a cluster. Topics, configs and ACLs exist only in ZooKeeper. A broker that is \
+              restarted in KRaft mode finds none of its partitions here, treats them all as strays, and renames or \
+              deletes them.",
+    advice: "Do not restart any broker in KRaft mode: leave them all in ZooKeeper mode, where they keep working. Stop \
              the controllers, empty their metadata log directories, format them again with the cluster id that \
              ZooKeeper has, and start them with zookeeper.metadata.migration.enable=true and zookeeper.connect.",
     kafka: "ActivationRecordsGenerator, ZkMigrationState, KIP-866",
@@ -41,8 +41,8 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     }
     let image = context.image();
     let state = match image.migration() {
-        Some((_, at)) => format!("the state of the migration is NONE {}", context.since(at)),
-        None => "no record is about a migration".to_owned(),
+        Some((_, at)) => format!("the migration state is NONE {}", context.since(at)),
+        None => "the log has no migration record".to_owned(),
     };
     let topics = match image.topics().len() {
         0 => "no topic is here".to_owned(),

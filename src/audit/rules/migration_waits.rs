@@ -10,12 +10,11 @@ pub(super) const RULE: Rule = Rule {
     title: "A migration from ZooKeeper that has not copied anything yet",
     says: ["migration from ZooKeeper is not finished", "migrations from ZooKeeper are not finished"],
     meaning: "The controllers wait until every one of them is ready and all brokers of the ZooKeeper cluster have \
-              registered. Then the active one copies the metadata in one transaction. Until that has ended \
-              topics, configs and ACLs are in ZooKeeper alone. A log that 3.4 wrote has this state and the next \
-              the other way round.",
-    advice: "Where a controller is not ready, or a broker has not registered: set \
+              registered. Then the active one copies the metadata in one transaction. Until then, topics, configs and \
+              ACLs exist only in ZooKeeper. Kafka 3.4 swapped the codes of this state and the next.",
+    advice: "If a controller is not ready, or a broker has not registered: set \
              zookeeper.metadata.migration.enable=true and zookeeper.connect there, on brokers also \
-             controller.quorum.voters, and restart it. Where a copy began and did not end, the log of the \
+             controller.quorum.voters, and restart it. If the copy started but did not finish, the log of the \
              controller that was active says why; the next one aborts it and copies again. Leave the brokers in \
              ZooKeeper mode until then.",
     kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
@@ -53,7 +52,7 @@ pub(super) fn tell(context: &Context<'_>, hits: &mut Violations<'_>, of: ZkMigra
     let mut because = Vec::new();
     let brokers = image.cluster().brokers();
     if brokers.is_empty() {
-        what.push_str("; no broker has registered, and it waits for them");
+        what.push_str("; no broker has registered yet");
         because.push("no broker has registered".to_owned());
         hits.step(None, format!("{SET} each broker, with controller.quorum.voters, and restart it in ZooKeeper mode"));
     }
@@ -80,7 +79,7 @@ pub(super) fn tell(context: &Context<'_>, hits: &mut Violations<'_>, of: ZkMigra
         what.push_str(&format!("; brokers in ZooKeeper mode: {}", left.join(", ")));
     }
     if level <= OF_3_4 {
-        what.push_str("; if 3.4 wrote this, the state is the other of the two");
+        what.push_str("; if 3.4 wrote this, PRE_MIGRATION and MIGRATION are swapped");
     }
     hits.add(&Id::ZkMigration, at, what);
 }

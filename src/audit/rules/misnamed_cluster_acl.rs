@@ -5,13 +5,13 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "misnamed-cluster-acl", severity: Severity::Warning },
-    title: "ACLs on a cluster of another name than Kafka's",
+    title: "Cluster ACLs with the wrong resource name",
     says: [
-        "ACL on the cluster never matches: it has another name",
-        "ACLs on the cluster never match: they have other names",
+        "cluster ACL never matches, because its resource name is wrong",
+        "cluster ACLs never match, because their resource names are wrong",
     ],
-    meaning: "When it decides on the cluster, the authorizer always asks for the name kafka-cluster, whatever the \
-              cluster is called or what its id is. An ACL with another name neither allows nor denies anything.",
+    meaning: "For cluster operations the authorizer always uses the name kafka-cluster, whatever the cluster is \
+              called or what its id is. An ACL with another name neither allows nor denies anything.",
     advice: "Add it again for the name kafka-cluster, which kafka-acls.sh --cluster does, and remove this one.",
     kafka: "Resource.CLUSTER_NAME, StandardAuthorizerData",
     check: Check::State(check),
@@ -29,7 +29,7 @@ fn matches(acl: &Acl<'_>) -> bool {
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     for acl in context.acls.iter() {
         if acl.resource == AclResourceType::CLUSTER && !matches(acl) {
-            let what = format!("{}, by the name {}", acl.words(), acl.name);
+            let what = format!("{}, named {}", acl.words(), acl.name);
             hits.add(&Id::Acl(acl.id), acl.record, what);
         }
     }

@@ -6,17 +6,17 @@ use std::collections::BTreeSet;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "missing-snapshot", severity: Severity::Warning },
-    title: "Logs that go on without a snapshot",
+    title: "Logs with an overdue snapshot",
     says: [
-        "log has had no snapshot for more than twice as long as it should",
-        "logs have had no snapshot for more than twice as long as they should",
+        "log is long overdue for a snapshot",
+        "logs are long overdue for a snapshot",
     ],
     meaning: "Every node writes a snapshot after metadata.log.max.record.bytes.between.snapshots (20 MiB) and, from \
-              3.4 on, after metadata.log.max.snapshot.interval.ms (an hour). Without one the log is never cut: the \
-              disk fills, and starts take longer and longer. Only whole directories are checked; a copy without its \
-              snapshots looks the same.",
-    advice: "Look at the log of the node for why it writes none: SnapshotGenerator and SnapshotEmitter say so. \
-             `kraftlens verify PATH` shows whether the state can be read.",
+              3.4 on, after metadata.log.max.snapshot.interval.ms (an hour). Without one old segments are never \
+              deleted: the disk fills, and starts take longer and longer. Only whole directories are checked; a copy \
+              without its snapshots looks the same.",
+    advice: "Check the node's server log for errors from SnapshotGenerator and SnapshotEmitter. `kraftlens verify \
+             PATH` shows whether the state can be read.",
     kafka: "SnapshotGenerator, KIP-876",
     check: Check::State(check),
 };

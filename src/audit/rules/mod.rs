@@ -212,8 +212,8 @@ pub(super) const OF_LOG_DIRS: &[(&Rule, bool)] = &[
 /// Partitions whose leader would be in a log directory that is not there.
 const OFFLINE: (&str, &str) = (
     "offline",
-    "Bring the disk back and restart the broker: nobody else is known to have all records. If the disk is lost, so is \
-     what no other replica has.",
+    "Restore the disk and restart the broker: no other replica is known to be complete. If the disk is lost, so are \
+     the records that only it had.",
 );
 
 /// Kinds of partitions that need other advice than the rest of a rule.

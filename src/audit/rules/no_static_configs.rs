@@ -13,7 +13,8 @@ pub(super) const RULE: Rule = Rule {
     meaning: "They registered below version 5 of RegisterBrokerRecord (a draft), because their software does not \
               know it or because they have not registered since metadata.version allowed it. Only their files say \
               what they run with.",
-    advice: "Upgrade or restart them. Until then give their file with --server-properties to see what is in force there.",
+    advice: "Upgrade or restart them. Until then pass their file with --server-properties to see their effective \
+             configs.",
     kafka: "RegisterBrokerRecord",
     check: Check::State(check),
 };

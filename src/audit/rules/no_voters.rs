@@ -8,9 +8,9 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "no-voters", severity: Severity::Error },
     title: "A quorum without voters",
     says: ["quorum has no voters, and never elects a leader", "quorums have no voters, and never elect a leader"],
-    meaning: "With kraft.version 1 the voters are in the log alone, and there are none: a node that starts with this \
-              waits for ever. The configuration file does not help, for its controller.quorum.voters is not read.",
-    advice: "Take the metadata of another controller. When none has voters, the last set is in an older copy or \
+    meaning: "With kraft.version 1 the voters come only from the log, and it lists none, so the node waits forever. \
+              Setting controller.quorum.voters does not help, because it is ignored.",
+    advice: "Use the metadata of another controller. If none has voters, the last set is in an older copy or \
              snapshot: `kraftlens history PATH /quorum/voters` shows those that this log had.",
     kafka: "KRaftControlRecordStateMachine, KIP-853",
     check: Check::State(check),

@@ -6,14 +6,14 @@ use crate::text::Span;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "nobody-registered", severity: Severity::Warning },
-    title: "A leader to whom no node has registered",
+    title: "A leader with which no node has registered",
     says: ["leader has received no registration at all", "leaders have received no registration at all"],
-    meaning: "A majority of the controllers copies from the leader, but neither a controller nor a broker has ever \
-              registered. So all of them fail to reach the address that the leader gives, often because a host name \
-              did not resolve when they started. The disks are sound.",
+    meaning: "A majority of the controllers fetches from the leader, but neither a controller nor a broker has ever \
+              registered. So all of them fail to reach the address that the leader advertises, often because a host \
+              name did not resolve when they started. The disks are intact.",
     advice: "Restart the controllers one by one, then the brokers. If that does not help, look for \
              ControllerRegistrationManager in the logs of the controllers, and check that their host names resolve. \
-             Format and delete nothing.",
+             Do not format or delete anything.",
     kafka: "ControllerRegistrationManager, BrokerLifecycleManager",
     check: Check::State(check),
 };

@@ -3,14 +3,13 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "not-preferred-leader", severity: Severity::Info },
-    title: "Partitions that are not led by their first replica",
-    says: ["partition is not led by its first replica", "partitions are not led by their first replica"],
-    meaning: "The first replica is the preferred leader, by which load is spread. After restarts others lead \
-              until the controller moves leadership back. This is PreferredReplicaImbalanceCount: partitions \
-              without a leader count too.",
-    advice: "Nothing, when auto.leader.rebalance.enable is on: it moves leaders where more than \
-              leader.imbalance.per.broker.percentage of a broker's are elsewhere. Else use \
-              kafka-leader-election.sh --election-type preferred.",
+    title: "Partitions that are not led by their preferred replica",
+    says: ["partition is not led by its preferred replica", "partitions are not led by their preferred replica"],
+    meaning: "The first replica is the preferred leader, which balances the load. After restarts others lead until \
+              the controller moves leadership back. This is PreferredReplicaImbalanceCount: partitions without a \
+              leader count too.",
+    advice: "Nothing, if auto.leader.rebalance.enable is on: it rebalances once a broker exceeds \
+             leader.imbalance.per.broker.percentage. Otherwise run kafka-leader-election.sh --election-type preferred.",
     kafka: "ControllerMetadataMetrics, PartitionRegistration.hasPreferredLeader",
     check: Check::Partitions {
         breaks: |case| !case.partition.has_preferred_leader(),

@@ -8,8 +8,8 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "offline-partition", severity: Severity::Error },
     title: "Partitions that are offline though brokers are up",
     says: ["partition has no leader", "partitions have no leader"],
-    meaning: "Nobody can write to or read from them, and no start of a broker alone helps. Partitions that only wait \
-              for a broker are counted with broker-down.",
+    meaning: "Clients cannot read or write them, and starting a broker is not enough. Partitions that only need a \
+              broker to come back are reported under broker-down.",
     advice: "Start a broker that is in the ISR or the ELR of the partition. Only when none of them comes \
              back, elect a leader from the rest with kafka-leader-election.sh --election-type unclean: \
              records that it lacks are lost.",
@@ -94,10 +94,10 @@ fn help(fate: Fate, case: &Case<'_>) -> String {
     };
     let leader = leader.map_or_else(|| "another broker".to_owned(), |id| format!("broker {id}"));
     match fate {
-        Fate::Elected => format!("see whether a controller is active: it elects {leader} for {name} without loss"),
-        Fate::Eligible => format!("{election}: {leader} leads then, and no committed record is lost"),
-        Fate::Loses => format!("wait: a controller elects {leader} for {name}, and the records that it lacks are lost"),
-        Fate::Unknown => format!("{election}: {leader} leads then, and the records that it lacks are lost"),
+        Fate::Elected => format!("check that a controller is active: it elects {leader} for {name} without loss"),
+        Fate::Eligible => format!("{election}: {leader} becomes leader, and no committed record is lost"),
+        Fate::Loses => format!("wait: a controller elects {leader} for {name}, and any records it lacks are lost"),
+        Fate::Unknown => format!("{election}: {leader} becomes leader, and any records it lacks are lost"),
     }
 }
 
@@ -120,7 +120,7 @@ fn next(case: &Case<'_>) -> String {
             true => String::new(),
             false => format!("; {} has all records too", named(&awaited)),
         };
-        return format!("{first} is alive and {}: an active controller elects it without loss{others}", from(*first));
+        return format!("{first} is up and {}: an active controller elects it without loss{others}", from(*first));
     }
     if let Some(first) = case.eligible() {
         return format!(
@@ -131,17 +131,17 @@ fn next(case: &Case<'_>) -> String {
     if let (true, Some(first)) = (loses(case, &unclean), unclean.first()) {
         let lost = match awaited.is_empty() {
             true => String::new(),
-            false => format!(": what only {} has is lost then", named(&awaited)),
+            false => format!(": records that only {} has are lost", named(&awaited)),
         };
         return format!(
-            "an active controller elects {first} without all records, as unclean.leader.election.enable lets \
-             it{lost}"
+            "an active controller elects {first} although it lacks records, because unclean.leader.election.enable is \
+             on{lost}"
         );
     }
     let alive = match (unclean.is_empty(), case.partition.replica_count()) {
-        (false, _) => format!("alive without all records: {}", named(&unclean)),
+        (false, _) => format!("up, but out of sync: {}", named(&unclean)),
         (true, 1) => "there is no other replica".to_owned(),
-        (true, _) => "no other replica is alive".to_owned(),
+        (true, _) => "no other replica is up".to_owned(),
     };
     match (awaited.first(), last_known) {
         (Some(first), _) => {
@@ -149,8 +149,8 @@ fn next(case: &Case<'_>) -> String {
             format!("waits for {one_of}{}, {}; {alive}", named(&awaited), from(*first))
         }
         (None, Some(last)) => {
-            format!("nobody is known to have all records; {} led last: to elect it may lose some", named(&[last]))
+            format!("no replica is known to be complete; electing {}, the last leader, may lose records", named(&[last]))
         }
-        (None, None) => format!("nobody is known to have all records; {alive}"),
+        (None, None) => format!("no replica is known to be complete; {alive}"),
     }
 }

@@ -8,7 +8,7 @@ pub(super) const RULE: Rule = Rule {
     title: "A metadata.version that Kafka 4.x does not start on",
     says: ["metadata.version is too old for Kafka 4.x", "metadata.versions are too old for Kafka 4.x"],
     meaning: "Kafka 4.0 and later read metadata.version 3.3-IV3 (7) and newer. On an older one no node starts.",
-    advice: "Before the upgrade to 4.x raise it while 3.x runs: kafka-features.sh upgrade --metadata 3.9.",
+    advice: "Raise it on 3.x before you upgrade to 4.x: kafka-features.sh upgrade --metadata 3.9.",
     kafka: "MetadataVersion.MINIMUM_VERSION",
     check: Check::State(check),
 };

@@ -7,9 +7,9 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "orphan-broker-config", severity: Severity::Info },
     title: "Configs of nodes that are not registered",
     says: ["config belongs to a node that is not registered", "configs belong to nodes that are not registered"],
-    meaning: "To unregister a broker does not remove its dynamic configs. A new broker of the same id takes them \
-              over, passwords and throttles included.",
-    advice: "If no broker of that id is to come, delete them with kafka-configs.sh --alter --entity-type brokers \
+    meaning: "Unregistering a broker does not remove its dynamic configs. A new broker with the same id inherits \
+              them, passwords and throttles included.",
+    advice: "If the id will not be used again, delete them with kafka-configs.sh --alter --entity-type brokers \
              --entity-name N --delete-config KEY.",
     kafka: "ConfigurationControlManager, UnregisterBrokerRecord",
     check: Check::State(check),

@@ -7,9 +7,8 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "orphan-topic-config", severity: Severity::Warning },
     title: "Configs of topics that do not exist",
     says: ["config belongs to a topic that does not exist", "configs belong to topics that do not exist"],
-    meaning: "Kafka removes the configs of a topic with it, but for one that was created, configured and removed \
-              in one batch: then nodes keep them. A topic that is created under the name later has them, \
-              although nobody set them.",
+    meaning: "Kafka deletes a topic's configs with the topic, unless it was created, configured and deleted in one \
+              batch. A later topic with the same name inherits these configs.",
     advice: "Create a topic of that name and delete it again, or delete the configs with kafka-configs.sh \
              --alter --entity-type topics --entity-name NAME --delete-config KEY after it was created.",
     kafka: "ConfigurationsDelta.replay(RemoveTopicRecord)",
@@ -25,7 +24,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         for (key, at) in configs.iter() {
             hits.add_if_room(|| {
                 let what = match &*resource.name {
-                    "" => "for no topic: topics have no default",
+                    "" => "empty topic name: topics have no default entity",
                     _ => "no such topic",
                 };
                 let key = Id::Config(resource.clone(), key.clone());

@@ -6,13 +6,13 @@ use crate::source::RecordRef;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "producer-ids", severity: Severity::Warning },
-    title: "Producer ids that went on by an odd number",
+    title: "Producer ID blocks out of sequence",
     says: [
-        "record of producer ids does not follow the one before",
-        "records of producer ids do not follow the ones before",
+        "producer ID block is out of sequence",
+        "producer ID blocks are out of sequence",
     ],
-    meaning: "Brokers get blocks of 1000 producer ids, each after the last. A step that is not a multiple of 1000 \
-              was not written by Kafka.",
+    meaning: "Brokers get consecutive blocks of 1000 producer ids. A step that is not a multiple of 1000 was not \
+              written by Kafka.",
     advice: "Find out where the log was restored or written by hand.",
     kafka: "ProducerIdControlManager, ProducerIdsBlock",
     check: Check::Log(|| Box::<Blocks>::default()),
@@ -50,7 +50,7 @@ impl Watcher for Blocks {
 
     fn finish(self: Box<Self>, _: &Context<'_>, hits: &mut Violations<'_>) {
         for (at, before, after) in self.odd {
-            let what = format!("the next went on from {before} to {after}");
+            let what = format!("the next id jumped from {before} to {after}");
             hits.add(&Id::ProducerIds, at, what);
         }
         for _ in 0..self.more {

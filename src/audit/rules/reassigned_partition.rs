@@ -6,10 +6,10 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "reassigned-partition", severity: Severity::Info },
     title: "Partitions that are being reassigned",
     says: ["partition is being reassigned", "partitions are being reassigned"],
-    meaning: "Replicas are added and removed. It ends when all that are added are in sync; a broker that is \
-              down holds it up for as long as it is.",
-    advice: "Start the brokers that it waits for, or cancel it with kafka-reassign-partitions.sh --cancel. \
-              --verify also removes throttles that were set for it.",
+    meaning: "A reassignment completes when all added replicas are in sync. It stalls as long as one of their brokers \
+              is down.",
+    advice: "Start the brokers that are down, or cancel it with kafka-reassign-partitions.sh --cancel. --verify also \
+             removes throttles that were set for it.",
     kafka: "PartitionReassignmentReplicas.maybeCompleteReassignment",
     check: Check::Partitions {
         breaks: |case| case.partition.is_reassigning(),

@@ -4,17 +4,17 @@ use crate::problem::{RuleCode, Severity};
 /// A replica that may have what the leader lacks, and what to do with it.
 pub(super) const MISSES_ONE: (&str, &str) = (
     "a replica is down",
-    "save the directories of these partitions on the brokers that are down before those start: they drop what the leader \
-     lacks. Then inform the owners of the topics; `kraftlens history PATH partition:TOPIC-N` shows when it happened",
+    "back up these partitions on the stopped brokers before you start them: they truncate to the new leader. Then \
+     inform the topic owners; `kraftlens history PATH partition:TOPIC-N` shows when it happened",
 );
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "recovering-partition", severity: Severity::Warning },
-    title: "Partitions that recover from an unclean election",
-    says: ["partition recovers from an unclean election", "partitions recover from an unclean election"],
-    meaning: "Its leader was elected although it lacked records, and has not said yet that it is done with \
-              what follows from that. Records that only other replicas had are lost.",
-    advice: "Inform the owners of the topics: consumers may see offsets again, with other records. `kraftlens \
+    title: "Partitions that are recovering from an unclean election",
+    says: ["partition is recovering from an unclean election", "partitions are recovering from an unclean election"],
+    meaning: "Its leader was elected although it lacked records, and has not yet reported that it has recovered. \
+              Records that only other replicas had are lost.",
+    advice: "Inform the topic owners: consumers may see the same offsets again with different records. `kraftlens \
              history PATH partition:TOPIC-N` shows when it happened.",
     kafka: "LeaderRecoveryState, PartitionChangeBuilder, KIP-704",
     check: Check::Partitions {

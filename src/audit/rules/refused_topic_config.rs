@@ -12,16 +12,16 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "refused-topic-config", severity: Severity::Error },
     title: "Topic configs that keep brokers from starting",
     says: [
-        "config of a topic has a value that keeps every broker from starting",
-        "configs of topics have values that keep every broker from starting",
+        "topic config has a value that keeps every broker from starting",
+        "topic configs have values that keep every broker from starting",
     ],
-    meaning: "A broker reads the configs of all topics when it starts, whichever it has replicas of, and stops with \
-              \"Error starting LogManager\" at a value that it refuses. Brokers that run go on until their next \
-              restart. Checked against Kafka 4.4; a value below a bound that a later release raised was allowed \
-              when it was set, and stops the upgrade.",
-    advice: "Set a value that is allowed, or delete the config, with kafka-configs.sh --bootstrap-controller \
-             HOST:PORT --alter --entity-type topics --entity-name NAME --delete-config KEY. From metadata.version \
-             3.7-IV0 on the controllers take it while no broker is up. Do it before a broker is restarted or upgraded.",
+    meaning: "A broker reads the configs of all topics when it starts, even those it has no replicas of, and stops \
+              with \"Error starting LogManager\" at an invalid value. Running brokers keep working until their next \
+              restart. Checked against Kafka 4.4. A value that was valid when it was set can break an upgrade if the \
+              new release has a higher minimum.",
+    advice: "Set a valid value, or delete the config, with kafka-configs.sh --bootstrap-controller HOST:PORT --alter \
+             --entity-type topics --entity-name NAME --delete-config KEY. From metadata.version 3.7-IV0 on the \
+             controllers accept this even when no broker is up. Do it before a broker is restarted or upgraded.",
     kafka: "LogConfig, LogManager.fetchTopicConfigOverrides, BrokerMetadataPublisher, KAFKA-19080",
     check: Check::State(check),
 };
@@ -57,7 +57,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     } else if image.quorum().voter_ids().iter().any(|id| image.cluster().brokers().contains_key(&id.0)) {
         // Kafka: a process that is both ends with its broker.
         let what = "the controllers are brokers, too: start them first with process.roles=controller, and only the \
-                    listener of the controllers in listeners";
+                    controller listener in listeners";
         hits.step(None, what);
     }
     for (topic, keys) in topics.iter().take(NAMED) {

@@ -6,9 +6,9 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "removable-controller", severity: Severity::Warning },
     title: "Decommissioned controllers whose registration can be removed",
-    says: ["controller is decommissioned and still registered", "controllers are decommissioned and still registered"],
+    says: ["controller is decommissioned but still registered", "controllers are decommissioned but still registered"],
     meaning: "From metadata.version 4.4-IV2 (33) on a registration can be deleted. Until that is done, stock Kafka \
-              asks whether this controller supports the next level.",
+              checks whether this controller supports the next level.",
     advice: "Take the id out of controller.quorum.voters on every node, then remove the registration with \
              kafka-cluster.sh unregister-controller --id N.",
     kafka: "UnregisterControllerRecord, KIP-1312",

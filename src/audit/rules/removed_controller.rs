@@ -7,9 +7,9 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "removed-controller", severity: Severity::Warning },
     title: "The disk of a controller that is no longer a voter",
     says: ["controller is no longer a voter", "controllers are no longer voters"],
-    meaning: "The node was taken out of the voters, and its log has the record that says so. In a dynamic quorum it only \
-              follows the leader when it starts, and registers again: upgrades are then refused until it supports them. \
-              In a static quorum it asks for votes, as long as its own file has it in controller.quorum.voters.",
+    meaning: "The node was removed from the voters, and its own log records this. In a dynamic quorum it only follows \
+              the leader when it starts, and registers again: upgrades are then refused until it supports them. In a \
+              static quorum it asks for votes, as long as its own file has it in controller.quorum.voters.",
     advice: "Leave the node off. To make it a voter again, start it and run kafka-metadata-quorum.sh add-controller on it; \
              in a static quorum change controller.quorum.voters on every node.",
     kafka: "KafkaRaftClient, ControllerRegistrationManager, KIP-853",

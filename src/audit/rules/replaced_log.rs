@@ -7,8 +7,8 @@ pub(super) const RULE: Rule = Rule {
     says: ["log is older than its snapshot", "logs are older than their snapshots"],
     meaning: "The node is the only voter: it writes its snapshots from its own log, and has nobody to fetch one from. \
               So the log was cut, or replaced by an older one. What came after the snapshot is lost.",
-    advice: "Look for a newer copy of the log before the node starts: Kafka deletes the old segments then, and goes on \
-             from the snapshot.",
+    advice: "Look for a newer copy of the log before the node starts: Kafka deletes the old segments then, and \
+             continues from the snapshot.",
     kafka: "KafkaRaftLog.createLog",
     check: Check::State(check),
 };

@@ -11,14 +11,14 @@ pub(super) const RULE: Rule = Rule {
         "metadata directory does not have the directory.id of its voter",
         "metadata directories do not have the directory.ids of their voters",
     ],
-    meaning: "In a dynamic quorum a voter is a node with one certain disk. On another disk the node only observes, and \
-              the quorum has one vote less than it seems. The disk was replaced, formatted again, or put into the \
-              wrong machine.",
-    advice: "If the directory.id is that of another voter, put the disks back into their machines. Else start the other \
-             voters first. While they have a leader: kafka-metadata-quorum.sh remove-controller with the directory id \
-             that the quorum knows, then add-controller for this node. Without a leader both commands time out. If the \
-             missing voters never come back, stop this node, copy its metadata directory, write the directory.id of \
-             the voter into meta.properties, and start it: that is a last resort.",
+    meaning: "In a dynamic quorum a voter is identified by its node id and directory id. On another disk the node is \
+              only an observer, and the quorum has one vote less than it seems. The disk was replaced, formatted \
+              again, or put into the wrong machine.",
+    advice: "If the directory.id belongs to another voter, put the disks back into their machines. Otherwise start \
+             the other voters first. While they have a leader: kafka-metadata-quorum.sh remove-controller with the \
+             directory id that the quorum knows, then add-controller for this node. Without a leader both commands \
+             time out. If the missing voters never come back, stop this node, copy its metadata directory, write the \
+             directory.id of the voter into meta.properties, and start it: that is a last resort.",
     kafka: "VoterSet.isVoter, ReplicaKey, KIP-853",
     check: Check::State(check),
 };
@@ -49,7 +49,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             let words = format!("write directory.id={} into its meta.properties before it starts", voter.directory);
             return hits.step(None, words);
         }
-        hits.headline(format!("node {node} has another disk than voter {node}, so it has no vote"));
+        hits.headline(format!("node {node} does not have the disk that voter {node} registered, so it has no vote"));
         hits.step(Step::LEADERLESS, "start the other voters first");
         let remove = format!(
             "kafka-metadata-quorum.sh {} remove-controller --controller-id {node} --controller-directory-id {}, then \

@@ -7,11 +7,11 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "replaced-voters", severity: Severity::Warning },
     title: "Several voters that changed at once",
     says: ["voter changed together with others", "voters changed together with others"],
-    meaning: "Kafka adds or removes one voter at a time, so that a majority of the old ones and a majority of the \
-              new ones always have a node in common. Where several change in one record that does not hold: both \
-              groups may elect a leader. The record was written by hand or by a tool that restores clusters.",
-    advice: "See that none of the removed voters runs with its old log any more. Compare the copies of all \
-             controllers (kraftlens compare) if one did.",
+    meaning: "Kafka adds or removes one voter at a time, so that the old and new majorities always overlap. If \
+              several change in one record, both groups may elect a leader. The record was written by hand or by a \
+              tool that restores clusters.",
+    advice: "Make sure that no removed voter still runs with its old log. Compare the copies of all controllers \
+             (kraftlens compare) if one did.",
     kafka: "VoterSet.hasOverlappingMajority, KIP-853",
     check: Check::State(check),
 };

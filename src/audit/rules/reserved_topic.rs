@@ -6,8 +6,8 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "reserved-topic", severity: Severity::Warning },
     title: "A topic with the name of the metadata log",
     says: ["topic has the name of the metadata log", "topics have the name of the metadata log"],
-    meaning: "A client created a topic __cluster_metadata, which releases up to 3.3 allowed. Its partition wants the \
-              directory that the metadata log is in, so it can never hold data. The metadata is sound.",
+    meaning: "A client created a topic __cluster_metadata, which releases up to 3.3 allowed. Its partition needs the \
+              same directory as the metadata log, so it can never hold data. The metadata is intact.",
     advice: "Find out who creates it, and delete the topic: kafka-topics.sh --delete --topic __cluster_metadata. That \
              leaves the directory alone. Do not delete, move or rename __cluster_metadata-0 by hand.",
     kafka: "Topic.CLUSTER_METADATA_TOPIC_NAME",

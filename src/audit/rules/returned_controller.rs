@@ -8,7 +8,7 @@ pub(super) const RULE: Rule = Rule {
     says: ["decommissioned controller has registered again", "decommissioned controllers have registered again"],
     meaning: "A controller that was decommissioned started again. Its new registration counts again when an upgrade \
               is decided.",
-    advice: "If it was to stay away, stop it, take the id out of controller.quorum.voters and decommission it \
+    advice: "If that was not intended, stop it, take the id out of controller.quorum.voters and decommission it \
              again; from metadata.version 4.4-IV2 on remove it with kafka-cluster.sh unregister-controller --id N.",
     kafka: "ClusterControlManager.registerController, KAFKA-20395",
     check: Check::State(check),

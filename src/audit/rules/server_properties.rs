@@ -5,7 +5,7 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "server-properties", severity: Severity::Error },
-    title: "A configuration file with which the node does not join its quorum",
+    title: "A server.properties that keeps the node out of its quorum",
     says: ["setting of the node does not fit the quorum", "settings of the node do not fit the quorum"],
     meaning: "With this server.properties the node does not start, or does not find or join the other voters. Nothing \
               is lost or damaged. Reported only when the file is given.",
@@ -48,7 +48,7 @@ fn identity(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
     let given = node_id(file).filter(|given| *given != own.0)?;
     Some(Fault {
         what: format!(
-            "node.id is {given} in the file, but the directory is that of node {own}: the node refuses to start"
+            "node.id is {given} in the file, but the directory belongs to node {own}: the node refuses to start"
         ),
         fix: format!("set node.id={own} in the file, or start node {given} on its own log directories"),
     })
@@ -63,13 +63,13 @@ fn roles(file: &ServerProperties) -> Option<Fault> {
         (true, false) => Some(Fault {
             what: format!("process.roles has controller, but {STATIC_VOTERS} lacks node {node}: it refuses to start"),
             fix: format!(
-                "add node {node} to {STATIC_VOTERS} if it is a voter, else take controller out of process.roles"
+                "add node {node} to {STATIC_VOTERS} if it is a voter, otherwise remove controller from process.roles"
             ),
         }),
         (false, true) => Some(Fault {
             what: format!("{STATIC_VOTERS} has node {node}, but process.roles lacks controller: it refuses to start"),
             fix: format!(
-                "add controller to process.roles if node {node} is a voter, else take it out of {STATIC_VOTERS}"
+                "add controller to process.roles if node {node} is a voter, otherwise remove it from {STATIC_VOTERS}"
             ),
         }),
         _ => None,
@@ -115,8 +115,8 @@ fn addresses(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
             "the voters look for each other at the addresses in the log, and none of these is in the file: {}",
             names.join(", ")
         ),
-        fix: "make these names lead to the controllers (DNS or /etc/hosts) until there is a leader: then each controller \
-              writes its new address by itself"
+        fix: "make these names resolve to the controllers (DNS or /etc/hosts) until there is a leader: then each \
+              controller writes its new address by itself"
             .to_owned(),
     })
 }

@@ -5,13 +5,12 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "shadowed-acl", severity: Severity::Info },
-    title: "ACLs that change nothing because of a wider one",
-    says: ["ACL changes nothing because of another one", "ACLs change nothing because of other ones"],
-    meaning: "Another ACL for the same user or everyone, on the same name, a prefix of it or any name, says the \
-              same, or denies what this one allows: whatever denies is stronger, however wide it is. To \
-              describe a resource may still be allowed by an ACL whose own operation is denied.",
-    advice: "Where the wider one is meant, remove the narrow one with kafka-acls.sh --remove. Where something \
-             is denied that should be allowed, remove or narrow what denies it.",
+    title: "ACLs that are shadowed by a broader one",
+    says: ["ACL is shadowed by another one", "ACLs are shadowed by other ones"],
+    meaning: "A broader ACL covers the same principal and resource. It either grants the same or denies what this one \
+              allows, and DENY always wins. A shadowed ALLOW may still imply DESCRIBE.",
+    advice: "If the broader ACL is intended, remove the narrow one with kafka-acls.sh --remove. If access is denied \
+             by mistake, remove or narrow the DENY.",
     kafka: "StandardAuthorizerData.authorize",
     check: Check::State(check),
 };

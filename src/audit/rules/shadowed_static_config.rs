@@ -5,17 +5,15 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "shadowed-static-config", severity: Severity::Info },
-    title: "Configs of files that have no effect because a dynamic one is in force",
+    title: "Static configs that a dynamic config overrides",
     says: [
-        "config of a file has no effect: a dynamic config is in force",
-        "configs of files have no effect: dynamic configs are in force",
+        "static config is overridden by a dynamic config",
+        "static configs are overridden by dynamic configs",
     ],
-    meaning: "A dynamic config overrides the file of a broker, also after a restart: changing the file has no \
-              effect. Reported where the file has a value of its own, neither Kafka's default nor that of most \
-              other brokers.",
-    advice: "Keep one of the two. kafka-configs.sh --alter --entity-type brokers --entity-name N \
-             --delete-config KEY brings the file back into force; with --entity-default in place of the name \
-             for the default of all brokers.",
+    meaning: "A dynamic config overrides server.properties, even after a restart, so editing the file has no effect. \
+              Reported when the file's value is neither Kafka's default nor what most other brokers use.",
+    advice: "Keep one of the two. kafka-configs.sh --alter --entity-type brokers --entity-name N --delete-config KEY \
+             makes the file apply again. For the cluster default, use --entity-default instead of the name.",
     kafka: "DynamicBrokerConfig, RegisterBrokerRecord",
     check: Check::State(check),
 };
@@ -26,11 +24,11 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         let (broker, key) = (shadowed.broker, shadowed.key);
         let file = reported.words(broker, key, shadowed.file);
         let value = shadowed.value.as_deref().unwrap_or(REDACTED);
-        let by = if shadowed.own { "its dynamic config" } else { "the dynamic default of all brokers" };
+        let by = if shadowed.own { "its dynamic config" } else { "the dynamic cluster default" };
         hits.add(
             &Id::StaticConfig(broker, key.to_str().into()),
             context.registration(broker),
-            format!("{file}; in force is {value}, {by}"),
+            format!("{file}; the effective value is {value}, {by}"),
         );
     }
 }

@@ -9,13 +9,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "shared-endpoint", severity: Severity::Warning },
-    title: "Nodes that are registered at the address of another one",
-    says: ["node is registered at the address of another one", "nodes are registered at the address of another one"],
-    meaning: "Only one process listens at a host and a port. Of two brokers there one is gone, mostly because the \
-              id of its successor was changed, or clients reach the wrong one. Voters that all name localhost, or \
-              one address in front of them, cannot reach each other and elect nobody.",
+    title: "Nodes that share an address",
+    says: ["node has the same address as another node", "nodes have the same address as another node"],
+    meaning: "Only one process can listen on a host and port. Either one of the brokers was replaced under a new id, \
+              or clients reach the wrong one. Voters that all use localhost or one load balancer cannot reach each \
+              other, and elect no leader.",
     advice: "If a node is gone, move the replicas of the old broker id with kafka-reassign-partitions.sh and remove \
-             it with kafka-cluster.sh unregister --id N. If both run, give each a host and port of its own in \
+             it with kafka-cluster.sh unregister --id N. If both run, give each its own host and port in \
              advertised.listeners.",
     kafka: "advertised.listeners, RegisterBrokerRecord, VotersRecord",
     check: Check::State(check),
@@ -85,7 +85,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
                 let what = format!("at {address}, as voter {other}");
                 hits.add(&Id::Voter(voter.id.0), set.record, what);
                 let (id, own) = (voter.id, "advertised.listeners");
-                hits.step(None, format!("give controller {id} an address of its own in {own}, not that of {other}"));
+                hits.step(None, format!("give controller {id} its own address in {own}, different from {other}"));
             }
         }
         return;
@@ -105,7 +105,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             let what = format!("at {address}, where controller {other} is registered {since}");
             hits.add(&Id::Controller(controller.id), controller.registration, what);
             let (id, own) = (controller.id, "controller.quorum.voters");
-            hits.step(None, format!("give controller {id} an address of its own in {own}, not that of {other}"));
+            hits.step(None, format!("give controller {id} its own address in {own}, different from {other}"));
         }
     }
 }
@@ -114,7 +114,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
 fn of_brokers(context: &Context<'_>, ids: &[i32], hits: &mut Violations<'_>) {
     let down: Vec<i32> = ids.iter().copied().filter(|id| context.brokers.is_down(*id)).collect();
     let apart =
-        format!("give brokers {} an address of their own each in advertised.listeners, and restart them", listed(ids));
+        format!("give each of brokers {} its own address in advertised.listeners, and restart them", listed(ids));
     match down.as_slice() {
         _ if ids.is_empty() => {}
         [] => hits.step(None, apart),
@@ -126,7 +126,7 @@ fn of_brokers(context: &Context<'_>, ids: &[i32], hits: &mut Violations<'_>) {
                 server(context)
             );
             hits.step("if it is gone", gone);
-            hits.step("if all are to run", apart);
+            hits.step("if all are in use", apart);
         }
     }
 }

@@ -4,12 +4,11 @@ use crate::text::{Span, Utc};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "silent-quorum", severity: Severity::Info },
-    title: "Times in which no controller was active",
-    says: ["time in which no controller was active", "times in which no controller was active"],
-    meaning: "An active controller writes a record every half a second when nothing happens \
-              (metadata.max.idle.interval.ms). A minute and more without one means that none was there: the \
-              controllers were stopped, or could not elect a leader.",
-    advice: "If nobody stopped the controllers then, look at their logs of that time.",
+    title: "Periods without an active controller",
+    says: ["period without an active controller", "periods without an active controller"],
+    meaning: "An active controller writes a record twice a second even when idle (metadata.max.idle.interval.ms). A \
+              minute or more without a record means that the controllers were stopped, or could not elect a leader.",
+    advice: "If the controllers were not stopped on purpose, check their logs for that period.",
     kafka: "NoOpRecord, KIP-835",
     check: Check::State(check),
 };

@@ -9,8 +9,8 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "skipped-migration", severity: Severity::Warning },
     title: "A migration from ZooKeeper that skipped its steps",
     says: ["migration from ZooKeeper skipped its steps", "migrations from ZooKeeper skipped their steps"],
-    meaning: "A migration goes from PRE_MIGRATION over MIGRATION, in which the metadata is copied, to POST_MIGRATION. \
-              Here a state was written without what belongs before it.",
+    meaning: "A migration goes from PRE_MIGRATION through MIGRATION, in which the metadata is copied, to \
+              POST_MIGRATION. Here one of these steps is missing.",
     advice: "Do not finish this migration: if ZooKeeper still has topics, they would be lost to the cluster. Check what \
              ZooKeeper has, and start the migration again with controllers that are formatted for it.",
     kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
@@ -37,7 +37,7 @@ impl Watcher for First {
         if let Some((state, at)) = self.0.filter(|(_, at)| in_log(*at))
             && ZkMigrationState(state) == ZkMigrationState::POST_MIGRATION
         {
-            let what = format!("finished {}, without the states before", context.at(at));
+            let what = format!("finished {}, without the earlier steps", context.at(at));
             hits.add(&Id::ZkMigration, at, what);
             let fix = "keep ZooKeeper until you have compared its topics with those here: this cluster lacks what was not \
                        copied";

@@ -5,15 +5,14 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "static-config-by-release", severity: Severity::Info },
-    title: "Configs of files that differ by the release of the brokers",
+    title: "Static configs that differ between Kafka releases",
     says: [
-        "config differs between brokers of two releases, and not within one",
-        "configs differ between brokers of several releases, and not within one",
+        "config differs only between brokers on different releases",
+        "configs differ only between brokers on different releases",
     ],
-    meaning: "Brokers of one release agree, so that the difference comes with the software: most often a new \
-              default. The greatest metadata.version that a broker supports shows its release.",
-    advice: "Nothing, if you are in the middle of an upgrade. A value that must not change with it belongs \
-             into the files.",
+    meaning: "Brokers on the same release agree, so the difference comes from the software, usually a new default. A \
+              broker's release is inferred from the highest metadata.version it supports.",
+    advice: "Nothing, if you are in the middle of an upgrade. If a value must not change, set it in server.properties.",
     kafka: "RegisterBrokerRecord, AbstractKafkaConfig",
     check: Check::State(check),
 };

@@ -6,15 +6,15 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "static-config-drift", severity: Severity::Warning },
     title: "Brokers whose configuration files differ from the others",
     says: [
-        "config of a file is not what most other brokers have",
-        "configs of files are not what most other brokers have",
+        "static config differs from most other brokers",
+        "static configs differ from most other brokers",
     ],
-    meaning: "Each broker reports its configuration file when it registers (RegisterBrokerRecord version 5, a \
-              draft). Compared are brokers of one release, without configs that belong to one node by nature \
-              (node.id, listeners, log.dirs, ...) and without those that a dynamic config replaces.",
-    advice: "Make the files alike and restart the brokers that differ. Where one value is meant for all, \
-             kafka-configs.sh --alter --entity-type brokers --entity-default sets it for configs that can \
-             be changed at run time.",
+    meaning: "Each broker reports its configuration file when it registers (RegisterBrokerRecord version 5, a draft). \
+              Only brokers on the same release are compared. Per-node configs (node.id, listeners, log.dirs, ...) and \
+              dynamically overridden ones are ignored.",
+    advice: "Align the files and restart the brokers that differ. If all brokers should use one value, \
+             kafka-configs.sh --alter --entity-type brokers --entity-default sets it for configs that can be changed \
+             at run time.",
     kafka: "RegisterBrokerRecord, AbstractKafkaConfig",
     check: Check::State(check),
 };

@@ -10,13 +10,13 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "static-voters", severity: Severity::Warning },
     title: "Static voters that are not the voters of the quorum",
     says: [
-        "disagreement of controller.quorum.voters with the log",
-        "disagreements of controller.quorum.voters with the log",
+        "mismatch between controller.quorum.voters and the log",
+        "mismatches between controller.quorum.voters and the log",
     ],
     meaning: "With kraft.version 1 the voters are in the log, and Raft ignores controller.quorum.voters. The \
-              controller still wants a registration of each id in it when it decides on an upgrade: one that is \
-              gone blocks every upgrade. In a static quorum nodes that have other voters in their files can elect \
-              two leaders. Only checked with --server-properties or --voters.",
+              controller still requires a registration for each id in it when it decides on an upgrade: one that is \
+              gone blocks every upgrade. In a static quorum nodes with different voter lists can elect two leaders. \
+              Only checked with --server-properties or --voters.",
     advice: "In a dynamic quorum take controller.quorum.voters out of the files, and set \
              controller.quorum.bootstrap.servers. In a static one give every node the same \
              controller.quorum.voters: bootstrap servers alone give it no voters.",
@@ -38,7 +38,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         (None, None) => return,
     };
     if let Some((1.., record)) = quorum.kraft_version() {
-        let what = "the quorum is dynamic, and controller.quorum.voters is still set";
+        let what = "the quorum is dynamic, but controller.quorum.voters is still set";
         hits.add(&Id::Feature(KRAFT_VERSION.into()), record, what);
         let fix = "take controller.quorum.voters out of the files, and set controller.quorum.bootstrap.servers";
         hits.step(None, fix);
@@ -58,12 +58,12 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let is_registered = |id: &i32| members.controllers.contains_key(id);
     for id in in_list.difference(&voters) {
         let what = match members.controllers_count() && !is_registered(id) {
-            true => "in the list, no voter and not registered: it blocks upgrades",
-            false => "in the list, and no voter",
+            true => "listed, but neither a voter nor registered: it blocks upgrades",
+            false => "listed, but not a voter",
         };
         hits.add(&Id::Voter(*id), at, what);
     }
     for id in voters.difference(&in_list) {
-        hits.add(&Id::Voter(*id), at, "a voter, and not in the list");
+        hits.add(&Id::Voter(*id), at, "a voter, but not listed");
     }
 }

@@ -9,8 +9,8 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "stillborn-token", severity: Severity::Warning },
     title: "Delegation tokens that expired before they were issued",
     says: ["delegation token expired before it was issued", "delegation tokens expired before they were issued"],
-    meaning: "Nobody could ever log in with them: the lifetime that was asked for was too short or negative, or \
-              the clocks of the controllers differ.",
+    meaning: "Nobody could ever log in with them: the requested lifetime was too short or negative, or the clocks of \
+              the controllers differ.",
     advice: "Compare the clocks of the controllers, and delegation.token.expiry.time.ms with \
              delegation.token.max.lifetime.ms on each. Then create the token again with \
              kafka-delegation-tokens.sh --create.",

@@ -9,10 +9,10 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "stopping-broker", severity: Severity::Info },
     title: "Brokers in controlled shutdown",
     says: ["broker is in controlled shutdown", "brokers are in controlled shutdown"],
-    meaning: "The broker asked to go, and the controller moves its leaders away. It leads until others can, and is \
-              fenced when it has ended. One that takes ten minutes or more has a problem of its own.",
-    advice: "Nothing, if it is being restarted. Partitions that it leads still have no other replica in sync: \
-             they have no leader when it is gone.",
+    meaning: "The broker asked to shut down, and the controller is moving its leaderships away. It is fenced when \
+              that is done. A shutdown of ten minutes or more is reported as stuck-shutdown.",
+    advice: "Nothing, if it is being restarted. Partitions that it still leads have no other replica in sync: they go \
+             offline when it stops.",
     kafka: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager",
     check: Check::State(check),
 };
@@ -30,9 +30,9 @@ pub(super) fn lasts(context: &Context<'_>, broker: &Broker) -> Option<i64> {
 /// What a broker leads still, in words.
 pub(super) fn leads(placed: &Placement<'_>) -> String {
     match placed.leads {
-        0 => "leads nothing any more".to_owned(),
-        1 => "leads 1 partition still".to_owned(),
-        many => format!("leads {} partitions still", Thousands(many)),
+        0 => "no longer leads any partition".to_owned(),
+        1 => "still leads 1 partition".to_owned(),
+        many => format!("still leads {} partitions", Thousands(many)),
     }
 }
 

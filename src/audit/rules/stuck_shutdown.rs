@@ -11,12 +11,12 @@ pub(super) const RULE: Rule = Rule {
         "broker has been in controlled shutdown for ten minutes or more",
         "brokers have been in controlled shutdown for ten minutes or more",
     ],
-    meaning: "A controlled shutdown takes seconds, or minutes where many partitions get another leader. Then the \
-              broker ends, and is fenced. This one was never fenced: it still sends heartbeats while it waits for \
-              something, or it ended and cannot register again.",
-    advice: "See whether the process runs. If it does, its log says what it waits for; partitions that it leads \
-             still have no other replica in sync. If it leads nothing, it may be killed. If it was started again \
-             and does not register, see KAFKA-19047.",
+    meaning: "A controlled shutdown takes seconds, or minutes if many leaders have to move. Then the broker stops and \
+              is fenced. This one was never fenced: either it hangs but still sends heartbeats, or it stopped and \
+              cannot register again.",
+    advice: "Check whether the process is running. If so, its log shows why it hangs. Partitions that it still leads \
+             have no other replica in sync. If it leads nothing, it may be killed. If it was started again and does \
+             not register, see KAFKA-19047.",
     kafka: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager, KAFKA-19047",
     check: Check::State(check),
 };

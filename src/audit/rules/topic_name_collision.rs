@@ -9,11 +9,11 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "topic-name-collision", severity: Severity::Warning },
     title: "Topics whose names collide in metrics",
     says: [
-        "topic has a name that collides with that of another",
-        "topics have names that collide with those of others",
+        "topic has a name that collides with another topic's",
+        "topics have names that collide with other topics",
     ],
-    meaning: "A point and an underscore are one in the names of metrics, so that both topics report under \
-              one name. Kafka refuses to create the second one; these came by another way.",
+    meaning: "Metric names do not distinguish a period from an underscore, so both topics report under one name. \
+              Kafka refuses to create the second topic, so these were created some other way.",
     advice: "Read metrics of these topics with care, and move one of them to another name.",
     kafka: "Topic.unifyCollisionChars, ReplicationControlManager.createTopics",
     check: Check::State(check),

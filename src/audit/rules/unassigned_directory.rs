@@ -3,10 +3,10 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unassigned-directory", severity: Severity::Info },
-    title: "Replicas whose broker has not said where they are",
+    title: "Replicas without an assigned log directory",
     says: ["partition has a replica without a log directory", "partitions have replicas without a log directory"],
-    meaning: "The controller placed the replica and the broker has not reported a directory yet (the \
-              reserved id UNASSIGNED). That takes moments; when it stays, the broker never made the replica.",
+    meaning: "The controller placed the replica and the broker has not reported a directory yet (the reserved id \
+              UNASSIGNED). This normally takes seconds. If it persists, the broker never created the replica.",
     advice: "Nothing while brokers start or topics are created. If it lasts, look for failed \
               AssignReplicasToDirs requests in the log of the broker.",
     kafka: "DirectoryId.UNASSIGNED, AssignmentsManager, KIP-858",

@@ -3,17 +3,16 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unavailable-partition", severity: Severity::Error },
-    title: "Partitions whose leader is not alive",
+    title: "Partitions whose leader is down",
     says: [
         "partition is led by a broker that is fenced or not registered",
         "partitions are led by brokers that are fenced or not registered",
     ],
-    meaning: "Clients are sent to a broker that does not answer. A running controller elects another leader \
-              as soon as it fences a broker, so this is a moment in between, or a state that no controller \
-              has cleaned up. kafka-topics --unavailable-partitions counts these together with partitions \
-              without a leader; OfflinePartitionsCount leaves them out.",
-    advice: "See whether a controller is active and follows the log; when it does, it elects new leaders by \
-              itself.",
+    meaning: "Clients are sent to a broker that does not answer. A running controller elects another leader as soon \
+              as it fences a broker, so this is either transient, or no controller has been active since. \
+              kafka-topics --unavailable-partitions counts these together with partitions without a leader; \
+              OfflinePartitionsCount leaves them out.",
+    advice: "Check that a controller is active. It elects new leaders automatically.",
     kafka: "TopicCommand.PartitionDescription.hasUnavailablePartitions, KRaftMetadataCache",
     check: Check::Partitions {
         breaks: |case| {

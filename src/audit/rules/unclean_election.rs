@@ -4,11 +4,11 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unclean-election", severity: Severity::Warning },
-    title: "Unclean elections of the past",
+    title: "Past unclean elections",
     says: ["partition had an unclean election", "partitions had unclean elections"],
-    meaning: "A leader was elected that lacked records, and what only others had is lost. Reported for elections that \
-              the log still holds, of partitions that have recovered since.",
-    advice: "Inform the owners of the topics, with the time. Topics that must not lose data need \
+    meaning: "An out-of-sync replica was elected, and the records it lacked are lost. Reported for elections that are \
+              still in the log, if the partition has recovered since.",
+    advice: "Inform the topic owners, with the time. Topics that must not lose data need \
              unclean.leader.election.enable=false.",
     kafka: "PartitionChangeBuilder, LeaderRecoveryState, TopicDelta",
     check: Check::Log(|| Box::new(PastOfPartitions::new(elected, loses_nothing).with_help(save))),
@@ -30,7 +30,7 @@ fn save(context: &Context<'_>, befallen: &Befallen) -> Option<String> {
     let mut had = before.isr.iter().chain(before.elr.iter()).chain(before.last_known_elr.iter());
     let down = had.find(|id| context.brokers.is_down(*id) && now.replicas.iter().any(|other| other == *id))?;
     let name = format!("{}-{}", topic.name(), befallen.after.id());
-    Some(format!("save the directory {name} of broker {down} before that starts: it drops what the leader lacks"))
+    Some(format!("back up the directory {name} on broker {down} before you start it: it truncates to the new leader"))
 }
 
 /// Whether the last replica that led came back, or another rule tells of it already.

@@ -15,10 +15,10 @@ pub(super) const RULE: Rule = Rule {
         "partition has fewer in-sync replicas than min.insync.replicas",
         "partitions have fewer in-sync replicas than min.insync.replicas",
     ],
-    meaning: "Producers with acks=all get NOT_ENOUGH_REPLICAS. Brokers of 3.7 and later ask for no more in-sync \
-              replicas than the partition has. Where brokers are down see broker-down.",
-    advice: "Find out why the other replicas are out of sync. Lowering min.insync.replicas lets producers go on with \
-             fewer copies of what they write.",
+    meaning: "Producers with acks=all get NOT_ENOUGH_REPLICAS. Brokers on 3.7 and later cap the minimum at the \
+              replication factor. If brokers are down, see broker-down.",
+    advice: "Find out why the other replicas are out of sync. Lowering min.insync.replicas lets producers continue \
+             with fewer copies of what they write.",
     kafka: "Partition.isUnderMinIsr, KafkaConfigSchema.resolveEffectiveTopicConfig",
     check: Check::Partitions {
         breaks: |case| case.is_read_only() && matches!(case.lacks(), Lacks::Nothing | Lacks::Other),

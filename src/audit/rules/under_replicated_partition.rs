@@ -5,10 +5,10 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "under-replicated-partition", severity: Severity::Warning },
     title: "Partitions with replicas that are out of sync though their brokers are up",
     says: ["partition has replicas that are out of sync", "partitions have replicas that are out of sync"],
-    meaning: "They have fewer complete copies than they should, so that the next failure costs more. Replicas that a \
-              reassignment adds do not count, nor do those on brokers that are down: see broker-down.",
-    advice: "Look at the log of the broker whose replica is out of sync, and at that of the leader: the disk or the \
-             network does not keep up, or the replica failed.",
+    meaning: "They have fewer complete copies than they should, so the next failure is more dangerous. Replicas that \
+              a reassignment adds do not count, nor do those on brokers that are down: see broker-down.",
+    advice: "Check the server logs of the lagging broker and of the leader: the disk or the network does not keep up, \
+             or the replica failed.",
     kafka: "TopicCommand.PartitionDescription.isUnderReplicated, Partition.isUnderReplicated",
     check: Check::Partitions {
         breaks: |case| !case.partition.is_offline() && case.lacks() == Lacks::Other,

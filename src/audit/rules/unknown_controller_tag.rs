@@ -4,15 +4,15 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unknown-controller-tag", severity: Severity::Warning },
-    title: "Registrations of controllers with a field that no Kafka knows",
+    title: "Controller registrations with an unknown tagged field",
     says: [
-        "registration of a controller has a tagged field that no known release writes",
-        "registrations of controllers have tagged fields that no known release writes",
+        "controller registration has a tagged field that no known release writes",
+        "controller registrations have tagged fields that no known release writes",
     ],
     meaning: "A fork may have decommissioned the controller in this way. Stock Kafka skips the field and does not \
               write it into its snapshots, so it is lost with the next one.",
     advice: "Ask whoever maintains the fork what the field means. If it decommissions the controller, do that again \
-             as its present version does, or from metadata.version 4.4-IV2 on remove the registration with \
+             with the fork's current version, or from metadata.version 4.4-IV2 on remove the registration with \
              kafka-cluster.sh unregister-controller --id N.",
     kafka: "RegisterControllerRecord, KAFKA-20395",
     check: Check::State(check),

@@ -5,12 +5,12 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unknown-scram-mechanism", severity: Severity::Warning },
-    title: "SCRAM credentials of a mechanism that Kafka does not know",
-    says: ["SCRAM credential is of an unknown mechanism", "SCRAM credentials are of unknown mechanisms"],
-    meaning: "Nobody can log in with them, and no tool lists them. A broker that starts stops reading credentials \
-              at the first of them, so that other users cannot log in there either. The next snapshot writes the \
-              mechanism as 0: several of one user become one.",
-    advice: "Set the password again with kafka-configs.sh --alter --entity-type users, by SCRAM-SHA-256 or \
+    title: "SCRAM credentials with an unknown mechanism",
+    says: ["SCRAM credential has an unknown mechanism", "SCRAM credentials have unknown mechanisms"],
+    meaning: "Nobody can log in with them, and no tool lists them. A broker that starts stops reading credentials at \
+              the first of them, so other users cannot log in there either. The next snapshot writes the mechanism as \
+              0, which merges a user's unknown credentials.",
+    advice: "Set the password again with kafka-configs.sh --alter --entity-type users, using SCRAM-SHA-256 or \
              SCRAM-SHA-512. Nothing removes the old credential.",
     kafka: "ScramMechanism.fromType, ScramImage, ScramPublisher",
     check: Check::State(check),

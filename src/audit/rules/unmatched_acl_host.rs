@@ -6,12 +6,12 @@ use std::net::IpAddr;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unmatched-acl-host", severity: Severity::Warning },
-    title: "ACLs whose host no client has",
-    says: ["ACL names a host that no client has", "ACLs name hosts that no client has"],
-    meaning: "Kafka compares the host of an ACL with the address of the client, as Java writes it: a host name \
-              never matches, nor does a short form of an IPv6 address. What such an ACL denies is not denied. \
-              Ranges (10.0.0.0/8) are matched by brokers of 4.4 and later, and may be added from \
-              metadata.version 4.4-IV1 (32) on: one that is older starts to count with the upgrade.",
+    title: "ACLs that can never match a client address",
+    says: ["ACL has a host that never matches a client", "ACLs have hosts that never match a client"],
+    meaning: "Kafka compares the host of an ACL with the address of the client, as Java writes it: a host name never \
+              matches, nor does a short form of an IPv6 address. Such a DENY has no effect. Ranges (10.0.0.0/8) are \
+              matched by brokers of 4.4 and later, and may be added from metadata.version 4.4-IV1 (32) on: an older \
+              range takes effect with the upgrade.",
     advice: "Add an ACL with the address that the authorizer's log shows, and remove this one with \
              kafka-acls.sh --remove.",
     kafka: "StandardAuthorizerData.findResult, CidrUtils",
@@ -41,13 +41,13 @@ fn unmatched(host: &str, level: i16) -> Option<String> {
         let most = match address.parse() {
             Ok(IpAddr::V4(_)) => 32,
             Ok(IpAddr::V6(_)) => 128,
-            Err(_) => return Some("that is not a range of addresses".to_owned()),
+            Err(_) => return Some("that is not a CIDR range".to_owned()),
         };
         return match bits.parse::<u8>() {
             Ok(bits) if bits <= most => {
-                (level < RANGES).then(|| format!("metadata.version {} knows no ranges of addresses", LevelText(level)))
+                (level < RANGES).then(|| format!("metadata.version {} does not support CIDR ranges", LevelText(level)))
             }
-            _ => Some("that is not a range of addresses".to_owned()),
+            _ => Some("that is not a CIDR range".to_owned()),
         };
     }
     match host.parse() {

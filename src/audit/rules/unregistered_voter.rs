@@ -7,13 +7,13 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unregistered-voter", severity: Severity::Warning },
     title: "Voters that did not register",
     says: ["voter is not registered as a controller", "voters are not registered as controllers"],
-    meaning: "From metadata.version 3.7-IV0 on every controller registers when it starts. One that has not \
-              was down since, or cannot reach the active controller. The quorum may have lost a member \
-              without anybody noticing, and in a static quorum upgrades are refused.",
-    advice: "Start the controller, or see in its log why it does not register. If it will not come back, take it \
-             out of the voters: with kraft.version 1 by kafka-metadata-quorum.sh remove-controller --controller-id N \
-             --controller-directory-id ID; in a static quorum, where that is refused, out of controller.quorum.voters \
-             in the file of every node.",
+    meaning: "From metadata.version 3.7-IV0 on every controller registers when it starts. One that has not has been \
+              down since, or cannot reach the active controller. The quorum may have lost a member without anybody \
+              noticing, and in a static quorum upgrades are refused.",
+    advice: "Start the controller, or check its log to see why it does not register. If it will not come back, take \
+             it out of the voters: with kraft.version 1 by kafka-metadata-quorum.sh remove-controller --controller-id \
+             N --controller-directory-id ID; in a static quorum, where that is refused, out of \
+             controller.quorum.voters in the file of every node.",
     kafka: "ControllerRegistrationManager, QuorumFeatures",
     check: Check::State(check),
 };

@@ -10,12 +10,11 @@ use crate::text::listed;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unsupported-feature", severity: Severity::Warning },
-    title: "Nodes that do not support a finalised feature",
-    says: ["node does not support a finalised feature", "nodes do not support a finalised feature"],
-    meaning: "A broker that registers must support every finalised level, so that this one was away when the \
-              level was raised: it cannot come back with the software that it had. A controller stops when it \
-              reads the level. Decommissioned controllers are left out, and controllers below metadata.version \
-              3.7-IV0.",
+    title: "Nodes that do not support a finalized feature",
+    says: ["node does not support a finalized feature", "nodes do not support a finalized feature"],
+    meaning: "A broker that registers must support every finalized level, so this one was down when the level was \
+              raised: it cannot come back on its old release. A controller stops when it reads the level. Controllers \
+              are not checked if they are decommissioned, or below metadata.version 3.7-IV0.",
     advice: "Upgrade the node before you start it. If it will not come back, remove a broker with kafka-cluster.sh \
              unregister --id N, and from metadata.version 4.4-IV2 on a controller with kafka-cluster.sh \
              unregister-controller --id N.",
@@ -80,7 +79,7 @@ fn lacks(member: &Member, name: &str, level: i16) -> Option<String> {
         _ => level.to_string(),
     };
     Some(match max {
-        0 => format!("{name} is {level}, and it does not know the feature"),
-        _ => format!("{name} is {level}, and it supports {min} to {max}"),
+        0 => format!("{name} is {level}, but it does not know the feature"),
+        _ => format!("{name} is {level}, but it supports {min} to {max}"),
     })
 }

@@ -6,12 +6,12 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "untyped-principal", severity: Severity::Error },
     title: "ACLs whose principal has no type",
     says: [
-        "ACL has a principal without a type, and fails whoever asks for what it guards",
-        "ACLs have principals without a type, and fail whoever asks for what they guard",
+        "ACL has a principal without a type, so requests for its resource fail",
+        "ACLs have principals without a type, so requests for their resources fail",
     ],
-    meaning: "A principal is a type and a name, as in User:alice. At one without a colon the authorizer throws an \
-              error, so that every request for what the ACL guards fails, of whatever user, but for super users. \
-              Kafka's own tools refuse such an ACL: something else wrote it.",
+    meaning: "A principal is a type and a name, as in User:alice. Without the colon the authorizer throws an \
+              exception, so every request for the resource fails, except for super users. Kafka's own tools refuse \
+              such an ACL: something else wrote it.",
     advice: "Remove the ACL with kafka-acls.sh --remove as a super user, and add it again for User:NAME.",
     kafka: "StandardAcl.kafkaPrincipal, StandardAuthorizerData",
     check: Check::State(check),

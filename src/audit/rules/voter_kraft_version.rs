@@ -4,11 +4,10 @@ use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "voter-kraft-version", severity: Severity::Error },
-    title: "Voters that do not support the finalised kraft.version",
-    says: ["voter does not support the finalised kraft.version", "voters do not support the finalised kraft.version"],
+    title: "Voters that do not support the finalized kraft.version",
+    says: ["voter does not support the finalized kraft.version", "voters do not support the finalized kraft.version"],
     meaning: "The voter set lists which levels of kraft.version each voter supports. One that does not support the \
-              level in force cannot read the voter set that it is part of: it stops, and the quorum is short of a \
-              member.",
+              current level cannot read the voter set that it is part of: it stops, and the quorum loses a member.",
     advice: "Upgrade the controller; when it starts it brings its entry up to date. If it will not come back, take \
              it out with kafka-metadata-quorum.sh remove-controller --controller-id N --controller-directory-id ID.",
     kafka: "VoterSet.supportsVersion, UpdateVoterHandler, KIP-853",
@@ -23,7 +22,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     for voter in &set.voters {
         let (min, max) = voter.kraft_version;
         if !(min..=max).contains(&level) {
-            let what = format!("kraft.version is {level}, and it supports {min} to {max}");
+            let what = format!("kraft.version is {level}, but it supports {min} to {max}");
             hits.add(&Id::Voter(voter.id.0), set.record, what);
         }
     }

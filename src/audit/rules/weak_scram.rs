@@ -7,8 +7,8 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "weak-scram", severity: Severity::Warning },
     title: "SCRAM credentials with few iterations",
     says: ["SCRAM credential has fewer than 4096 iterations", "SCRAM credentials have fewer than 4096 iterations"],
-    meaning: "The fewer iterations, the faster passwords are guessed from a copy of this log. Kafka accepts \
-              none below 4096, so that something else wrote them.",
+    meaning: "The fewer iterations, the faster passwords are guessed from a copy of this log. Kafka accepts none \
+              below 4096, so something else wrote them.",
     advice: "Set the password again: kafka-configs.sh --alter --entity-type users --entity-name USER --add-config \
              'SCRAM-SHA-512=[iterations=8192,password=...]'.",
     kafka: "ScramMechanism.minIterations, ScramControlManager",

@@ -7,13 +7,13 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "wide-acl", severity: Severity::Warning },
     title: "ACLs that let everyone in everywhere",
     says: [
-        "ACL allows everyone more than to describe, on everything of a kind",
-        "ACLs allow everyone more than to describe, on everything of a kind",
+        "ACL grants everyone more than DESCRIBE on a whole resource type",
+        "ACLs grant everyone more than DESCRIBE on a whole resource type",
     ],
-    meaning: "User:* is every user from any host, also for those who did not log in (User:ANONYMOUS). Reported \
-              where they may do more than describe on the cluster, or on every resource of a kind. Who may alter \
-              the cluster may give themselves any right.",
-    advice: "Find out who needs it, allow it to them by name, and remove this one with kafka-acls.sh --remove.",
+    meaning: "User:* matches every user, including unauthenticated ones (User:ANONYMOUS). Reported when it grants \
+              more than DESCRIBE on the cluster or on all resources of a type. Anyone with ALTER on the cluster can \
+              grant themselves any permission.",
+    advice: "Find out who needs it, grant it to them by name, and remove this one with kafka-acls.sh --remove.",
     kafka: "StandardAuthorizerData.authorize, StandardAcl",
     check: Check::State(check),
 };

@@ -84,7 +84,7 @@ impl CarveArgs {
                 Some(n) => runs.push(n),
                 None => {
                     let there = carving.runs.len();
-                    return Err(usage(format!("--run {n}: there are {there} runs, from 1 on")));
+                    return Err(usage(format!("--run {n}: the runs are numbered 1 to {there}")));
                 }
             }
         }

@@ -32,7 +32,7 @@ pub(super) fn write(
     let path = if out.is_dir() {
         let of = carving.runs.get(first.run as usize).map(|run| run.of);
         if of == Some(Of::Checkpoint) {
-            let what = "a snapshot does not hold its own name: --out must name a file, such as \
+            let what = "a snapshot's name cannot be derived from its content: --out must name a file, such as \
                         00000000000000004711-0000000003.checkpoint";
             return Err(usage(what));
         }
@@ -67,14 +67,14 @@ fn target(path: &Path, args: &CarveArgs) -> io::Result<PathBuf> {
         return Ok(path.into());
     }
     if !args.force {
-        return Err(io::Error::new(io::ErrorKind::AlreadyExists, "is there already; --force writes over it"));
+        return Err(io::Error::new(io::ErrorKind::AlreadyExists, "already exists; --force overwrites it"));
     }
     if is_same(path, &args.file)? {
-        return Err(io::Error::other("the searched file itself, which is never written to"));
+        return Err(io::Error::other("this is the input file, which is never overwritten"));
     }
     match path.is_file() {
         true => path.canonicalize(),
-        false => Err(io::Error::other("no file: give the name of one")),
+        false => Err(io::Error::other("not a file; give a file name")),
     }
 }
 

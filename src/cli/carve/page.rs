@@ -23,7 +23,7 @@ pub(super) fn page(report: &Report<'_>, all: bool) -> Page {
     let found = found(carving);
     match found.as_slice() {
         [] => {
-            page.line(format!("Found no batch with a right CRC in {}.", bytes(carving.size)), Tone::Bad);
+            page.line(format!("Found no batch with a valid CRC in {}.", bytes(carving.size)), Tone::Bad);
             if let Some(archive) = archive(report.bytes) {
                 page.line(format!("This is {archive}: unpack it first."), None);
             }
@@ -40,7 +40,7 @@ pub(super) fn page(report: &Report<'_>, all: bool) -> Page {
     for region in carving.regions() {
         match region {
             Region::Gap { position, bytes: length } => {
-                let what = if report.is_zero(position, length) { "all zero" } else { "no whole batch" };
+                let what = if report.is_zero(position, length) { "all zero" } else { "no complete batch" };
                 rows.push(Row::new(position.to_string(), format!("{}: {what}", bytes(length))));
             }
             Region::Suspect(found) => rows.push(suspect(found)),
@@ -90,9 +90,9 @@ fn summary(carving: &Carving) -> Vec<Row> {
     }
     let count = |is: fn(&Batch) -> bool| carving.batches.iter().filter(|batch| is(batch)).count();
     for (count, what, tone) in [
-        (count(|batch| batch.same_as.is_some()), "there twice, byte for byte", None),
-        (count(|batch| batch.against.is_some()), "with the offsets of another that differs", Some(Tone::Notice)),
-        (usize::try_from(carving.suspect_count).unwrap_or(usize::MAX), "cut, or with a wrong CRC", Some(Tone::Notice)),
+        (count(|batch| batch.same_as.is_some()), "duplicated byte for byte", None),
+        (count(|batch| batch.against.is_some()), "in conflict with another at the same offsets", Some(Tone::Notice)),
+        (usize::try_from(carving.suspect_count).unwrap_or(usize::MAX), "truncated, or with a wrong CRC", Some(Tone::Notice)),
     ] {
         if count > 0 {
             rows.push(Row::new("also", format!("{} {what}", counted(count, "batch", "batches"))).toned(tone));
@@ -112,7 +112,7 @@ fn outcome(written: &Written) -> (String, Tone) {
     match chosen.holes.as_slice() {
         [] => (format!("{words}."), Tone::Heading),
         holes => {
-            (format!("{words}, without {}: Kafka would go on after the missing records.", spans(holes)), Tone::Bad)
+            (format!("{words}, without {}: Kafka would skip the missing records.", spans(holes)), Tone::Bad)
         }
     }
 }
@@ -125,7 +125,7 @@ fn left_out(written: &Written) -> Vec<Row> {
         let places = places.collect::<Vec<_>>().join(", ");
         let count = counted(chosen.conflicting.len(), "batch", "batches");
         let words =
-            format!("{count} that share offsets and differ, the first at byte {places}; --epoch or --run chooses");
+            format!("{count} that share offsets but differ, the first at byte {places}; choose with --epoch or --run");
         rows.push(Row::new("left out", words).toned(Tone::Bad));
     }
     rows
@@ -163,7 +163,7 @@ fn batch(batch: &Batch) -> Row {
         Holds::Raft(5) => "control (kraft.version)".to_owned(),
         Holds::Raft(6) => "control (voters)".to_owned(),
         Holds::Raft(other) => format!("control ({other})"),
-        Holds::Other if found.control => "control of a producer".to_owned(),
+        Holds::Other if found.control => "control (producer transaction)".to_owned(),
         Holds::Other => "data of another topic".to_owned(),
         Holds::Unknown => "unknown topic".to_owned(),
     };
@@ -172,7 +172,7 @@ fn batch(batch: &Batch) -> Row {
         codec => format!(", {codec}"),
     };
     let same = batch.same_as.map(|at| format!("; the same bytes are at {at}"));
-    let against = batch.against.map(|at| format!("; shares offsets with byte {at}, and differs"));
+    let against = batch.against.map(|at| format!("; shares offsets with byte {at}, but differs"));
     let words = format!(
         "{}, epoch {}, {}, {kind}{codec}{}{}{}",
         offsets(found.base_offset, found.last_offset),
@@ -187,7 +187,7 @@ fn batch(batch: &Batch) -> Row {
 
 fn suspect(suspect: &Suspect) -> Row {
     let what = match suspect.fault {
-        Fault::Crc { stored, computed } => format!("its CRC is {stored}, and that of its bytes {computed}"),
+        Fault::Crc { stored, computed } => format!("stored CRC {stored}, computed {computed}"),
         Fault::Cut { missing } => format!("its last {} are missing", bytes(missing)),
     };
     let words = format!(

@@ -14,7 +14,7 @@ pub(super) fn page(inputs: &(Input<'_>, Input<'_>), mut news: Vec<News>, most: u
     }
     if let Some(words) = super::clusters(inputs) {
         page.line(words, Tone::Heading);
-        page.line("What is marked - is only in the first, and what is marked + only in the second.", None);
+        page.line("Lines with - are only in the first, lines with + only in the second.", None);
         page.gap();
     }
     if let Some(words) = super::backwards(inputs) {

@@ -92,9 +92,9 @@ fn commands(steps: &Steps) -> impl Iterator<Item = &Command> {
 fn head(inputs: &(Input<'_>, Input<'_>), commands: &[&Command], out: &mut dyn Write) -> io::Result<()> {
     let state = |input: &Input<'_>| shell_comment(&format!("  {}", input.words()));
     writeln!(out, "#!/usr/bin/env bash")?;
-    writeln!(out, "# Brings a cluster back to the state of")?;
+    writeln!(out, "# Restores a cluster to the state of")?;
     writeln!(out, "{}", state(&inputs.0))?;
-    writeln!(out, "# when it is in that of")?;
+    writeln!(out, "# from the state of")?;
     writeln!(out, "{}", state(&inputs.1))?;
     damage(inputs, out)?;
     if commands.is_empty() {

@@ -107,7 +107,7 @@ impl Input<'_> {
         let p = self.state.image().provenance();
         let mut words = format!("{}  ", self.path.to_string_lossy());
         if p.offset.0 < 0 {
-            words.push_str("before the first record of data");
+            words.push_str("before the first data record");
         } else {
             words.push_str(&format!("offset {}, epoch {}", p.offset, p.epoch));
         }
@@ -147,7 +147,7 @@ pub(crate) fn run(args: &DiffArgs, common: &Common, console: &mut Console<'_>) -
         by_name: false,
     };
     if args.risk && args.format == DiffFormat::Commands {
-        return Err(usage("--risk orders differences; --format commands has an order of its own"));
+        return Err(usage("--risk cannot be used with --format commands, which has its own order"));
     }
     let mut inputs = open(args, common)?;
     let is_exact = args.all || selection.only.contains(&Word::Image);
@@ -175,7 +175,7 @@ pub(crate) fn run(args: &DiffArgs, common: &Common, console: &mut Console<'_>) -
 fn open<'a>(args: &'a DiffArgs, common: &Common) -> std::result::Result<(Input<'a>, Input<'a>), Failure> {
     let (first, second) = match args.paths.as_slice() {
         [one] if args.from.is_none() => {
-            return Err(usage(format!("diff of {} with what? give a second PATH, or --from a moment", one.display())));
+            return Err(usage(format!("nothing to compare {} with: add a second PATH or --from", one.display())));
         }
         [one] => (one, one),
         [first, second] => (first, second),

@@ -135,7 +135,7 @@ pub(super) fn write(counts: &Counts, paint: Paint, out: &mut dyn Write) -> io::R
     };
     writeln!(out)?;
     if risks.is_empty() {
-        return writeln!(out, "no risk that is known");
+        return writeln!(out, "no known risk");
     }
     let wide = risks.iter().map(|r| r.code.len()).max().unwrap_or(0);
     let heading = format!("{:<8}{:<wide$}  {:>11}", "danger", "risk", "differences");

@@ -91,7 +91,7 @@ impl<'a> Text<'a> {
         }
         let (words, tone) = match danger {
             Some(danger) => (format!("{} risk", danger.name()), danger_tone(danger)),
-            None => ("no risk that is known".to_owned(), Tone::Quiet),
+            None => ("no known risk".to_owned(), Tone::Quiet),
         };
         writeln!(self.out, "{}", self.paint.text(tone, words))
     }

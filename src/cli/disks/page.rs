@@ -30,7 +30,7 @@ pub(super) fn page(report: &Report, problems: &Problems, is_metadata: bool) -> P
                 .to_owned()
         }
         0 if report.is_empty() => format!("The log directories of {whose} are formatted, and still empty."),
-        0 => format!("The log directories of {whose} are right."),
+        0 => format!("The log directories of {whose} match the metadata."),
         count => format!("{} in the log directories of {whose}", counted(count, "problem", "problems")),
     };
     page.line(words, tone.unwrap_or(Tone::Heading));
@@ -49,12 +49,12 @@ pub(super) fn page(report: &Report, problems: &Problems, is_metadata: bool) -> P
 fn facts(report: &Report) -> Vec<Row> {
     let mut rows = vec![match &report.copy {
         Some(copy) => Row::new("metadata", format!("{}, up to offset {}", copy.path, copy.offset)),
-        None => Row::new("metadata", "none in these log directories: --metadata PATH names a copy of it")
+        None => Row::new("metadata", "none in these log directories; give a copy with --metadata PATH")
             .toned(Tone::Notice),
     }];
     if report.nodes.len() > 1 {
-        let words = "several by their meta.properties. If all are log directories of one node, Kafka refuses to start: \
-                     --node ID looks at them so";
+        let words = "several, according to meta.properties. Kafka refuses to start if one node uses them all; check \
+                     that with --node ID";
         rows.push(Row::new("nodes", words));
     }
     for node in &report.nodes {
@@ -92,7 +92,7 @@ fn words(class: Class) -> &'static str {
         Class::WrongDirectory => "in another log directory",
         Class::Duplicate => "there twice",
         Class::Misnamed => "misnamed",
-        Class::Recreated => "of an older topic of the name",
+        Class::Recreated => "of an older topic with the same name",
         Class::UnknownTopic => "of an unknown topic",
         Class::UnknownPartition => "of an unknown partition",
         Class::NotAReplica => "of other brokers' partitions",
@@ -109,7 +109,7 @@ fn words(class: Class) -> &'static str {
 fn about(node: &NodeReport) -> Vec<Row> {
     let id = node
         .id
-        .map_or_else(|| "unknown: there is no meta.properties; --node ID names it".to_owned(), |id| id.to_string());
+        .map_or_else(|| "unknown: there is no meta.properties; set it with --node ID".to_owned(), |id| id.to_string());
     let roles = if node.roles.is_empty() { String::new() } else { format!(" ({})", node.roles.join(", ")) };
     let mut rows = vec![Row::new("node", id + &roles)];
     let classes = node.classes.iter().map(|(class, count)| format!("{} {}", Thousands(*count), words(*class)));
@@ -131,14 +131,14 @@ fn about(node: &NodeReport) -> Vec<Row> {
             AtStart::Leaves => format!("ignores {count}"),
             AtStart::Deletes => format!("deletes {count}"),
             AtStart::TakesOver => format!("puts {count} of the copies in place"),
-            AtStart::GoesOn => format!("goes on copying {count}"),
+            AtStart::GoesOn => format!("continues copying {count}"),
             AtStart::FailsDirectory => format!("leaves {count} offline with their log directory"),
             AtStart::Refuses | AtStart::Unknown => return None,
         })
     });
     let mut steps: Vec<String> = does.collect();
     if let again @ 1.. = missing.saturating_sub(copies) {
-        steps.push(format!("creates {} again, empty", Thousands(again)));
+        steps.push(format!("recreates {} without data", Thousands(again)));
     }
     if !node.starts {
         rows.push(Row::new("at start", "Kafka refuses to start").toned(Tone::Bad));

@@ -27,7 +27,7 @@ pub(super) fn run(
     let mut teller = Teller { object, bounds, form: &mut *form, out: &mut *console.out, met: 0 };
     teller.all(&mut following, None)?;
     if teller.met == 0 {
-        writeln!(console.err, "kraftlens: no record is about this object so far")?;
+        writeln!(console.err, "kraftlens: no record mentions this object yet")?;
     }
     let until = match bounds.to {
         Some(Moment::Offset(offset)) => Some(offset),

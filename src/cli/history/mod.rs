@@ -129,7 +129,7 @@ impl Write for Waiting<'_> {
 
 pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>) -> Answer {
     if args.follow && args.format == Format::Json {
-        return Err(usage("one JSON document has an end, and --follow has none: --format jsonl"));
+        return Err(usage("--follow needs a streaming format: use -o jsonl"));
     }
     let bounds = args.bounds(common)?;
     let object = match &args.object {
@@ -173,7 +173,7 @@ pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>
         && is_name(hint)
         && let Ok(meant) = hint.parse::<Query>()
     {
-        writeln!(console.err, "kraftlens: there is no topic of this name; this is {}", Escaped(hint))?;
+        writeln!(console.err, "kraftlens: no topic has this name; showing {}", Escaped(hint))?;
         return run(&HistoryArgs { object: Some(meant), ..args.clone() }, common, console);
     }
     if let (Some((what, time, offset)), false) = (deleted, out.is_over) {
@@ -187,7 +187,7 @@ pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>
     outcome.problems.extend(newest.beyond(state.problems()));
     if met == 0 {
         console.out.flush()?;
-        writeln!(console.err, "kraftlens: no record is about this object")?;
+        writeln!(console.err, "kraftlens: no record mentions this object")?;
         for hint in hints {
             writeln!(console.err, "hint: did you mean {}", Escaped(&hint))?;
         }
@@ -196,13 +196,13 @@ pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>
         if is_topic && !matches!(first, Some(FileKind::Segment { base: Offset(0) })) {
             writeln!(
                 console.err,
-                "hint: the removal of a topic has its id only, and the name may be in no record any more; see \
-                 `kraftlens records PATH --type REMOVE_TOPIC_RECORD`"
+                "hint: a topic deletion records only the id, and the name may no longer be in the log; see `kraftlens \
+                 records PATH --type REMOVE_TOPIC_RECORD`"
             )?;
         }
         outcome.failed = true;
     } else if told == 0 {
-        writeln!(console.err, "kraftlens: no change in these bounds")?;
+        writeln!(console.err, "kraftlens: no changes between --from and --to")?;
     }
     Ok(outcome)
 }

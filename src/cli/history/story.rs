@@ -29,8 +29,8 @@ pub(super) fn run(args: &HistoryArgs, bounds: Bounds, common: &Common, console: 
     }
     if is_empty {
         let words = match log.segments() {
-            [] => "a snapshot has only the outcome; what happened is in the log",
-            _ => "nothing happened that is worth telling; name an object to see each change of it",
+            [] => "a snapshot has no history; open the whole metadata directory to read the log",
+            _ => "no notable events; name an object to see all of its changes",
         };
         writeln!(console.err, "kraftlens: {words}")?;
     }
@@ -88,12 +88,12 @@ fn page(log: &Log, happened: Vec<Happening>, bounds: Bounds) -> Page {
         let is_older = |batch: &Batch<'_>| !batch.in_checkpoint() && batch.header().base_offset < log.apply_from();
         let words = match log.batches().any(|batch| is_older(&batch)) {
             true => format!(
-                "What happened before {when} is unknown: the state that it began with is gone. Its records are still \
+                "What happened before {when} is unknown: no snapshot has the earlier state. The records are still \
                  here: `kraftlens records {} --to {}`",
                 shell_word(&log.path().to_string_lossy()),
                 log.apply_from().plus(-1)
             ),
-            false => format!("What happened before {when} is not in this log, only its outcome."),
+            false => format!("The log has no history before {when}."),
         };
         page.line(words, Tone::Quiet);
     }

@@ -83,13 +83,13 @@ impl Form for Text {
         let widths = fields.iter().map(|field| display_width(&Escaped(&field.name).to_string()));
         let width = widths.max().unwrap_or(0).min(44);
         if fields.is_empty() && event.kind == EventKind::Changed {
-            writeln!(out, "    to what it was")?;
+            writeln!(out, "    same value as before")?;
         }
         for field in fields {
             self.field(field, width, out)?;
         }
         if event.kind == EventKind::Removed && event.about.kind == Some(Kind::Topic) {
-            let words = "who asked for it is in none of these files; kafka-authorizer.log of the controllers may say";
+            let words = "the metadata does not record who requested this; check kafka-authorizer.log on the controllers";
             writeln!(out, "    {}", self.paint.text(Tone::Quiet, words))?;
         }
         if let Some(origin) = &event.origin {

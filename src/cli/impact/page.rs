@@ -20,8 +20,8 @@ pub(super) fn page(report: &Report<'_>, common: &Common) -> Page {
         page.gap();
         page.line(
             match brokers.values().all(|broker| broker.fenced) {
-                true => "The cluster is shut down, and these files do not say how it was before.".to_owned(),
-                false => format!("The brokers are taken as they were before the shutdown at {}.", Utc(shutdown.time)),
+                true => "The cluster is shut down, and these files do not have its earlier state.".to_owned(),
+                false => format!("This is based on the state before the shutdown at {}.", Utc(shutdown.time)),
             },
             None,
         );
@@ -36,7 +36,7 @@ fn each(all: &[(Vec<Part>, Without<'_>)], report: &Report<'_>, common: &Common, 
     let safe = report.safe();
     let (words, tone) = match safe.as_slice() {
         _ if all.is_empty() => ("There are no brokers here.".to_owned(), Tone::Heading),
-        [] => ("No broker can be switched off without harm.".to_owned(), Tone::Bad),
+        [] => ("No broker can be switched off safely.".to_owned(), Tone::Bad),
         [one] => (format!("Broker {one} can be switched off."), Tone::Heading),
         many if many.len() == all.len() => {
             (format!("Any one of the {} brokers can be switched off.", many.len()), Tone::Heading)
@@ -65,7 +65,7 @@ fn each(all: &[(Vec<Part>, Without<'_>)], report: &Report<'_>, common: &Common, 
             0 => "unknown: the log names no voters".to_owned(),
             1 => format!("{}, the only voter: without it no metadata changes", listed(voters)),
             _ if is_spare => format!("any one of {} can be switched off", listed(voters)),
-            _ => format!("{} are all needed", listed(voters)),
+            _ => format!("none of {} can be switched off", listed(voters)),
         };
         rows.push(Row::new("controllers", words));
     }
@@ -73,7 +73,7 @@ fn each(all: &[(Vec<Part>, Without<'_>)], report: &Report<'_>, common: &Common, 
     if let Some(id) = all.iter().find(|(_, it)| !it.hits.is_empty()).and_then(|(_, it)| id(it)) {
         page.gap();
         let command = common.hint(&["whatif", &report.path.to_string_lossy(), &id.to_string()]);
-        page.line(format!("`{command}` names the partitions."), Tone::Quiet);
+        page.line(format!("`{command}` lists the partitions."), Tone::Quiet);
     }
 }
 
@@ -152,7 +152,7 @@ fn hurt(without: &Without<'_>, hit: &Hit<'_>) -> Row {
             let until = match complete.as_slice() {
                 [] => "offline: no replica is known to have all records".to_owned(),
                 others if without.electable(hit, others.len()) < others.len() => {
-                    format!("offline until broker {} is back, whichever went last", either(others))
+                    format!("offline until broker {} is back, whichever stopped last", either(others))
                 }
                 others => format!("offline until broker {} is back", either(others)),
             };
@@ -184,7 +184,7 @@ fn quorum(voters: &Voters) -> Row {
             let unplaced = listed(&voters.unplaced);
             let first = voters.unplaced.first().copied().unwrap_or_default();
             let words = format!(
-                "unknown: the metadata has no racks of controllers, and {unplaced} may be there. Name those that are: \
+                "unknown: the metadata has no racks for controllers. If {unplaced} run in that rack, add them: \
                  rack:NAME,controller:{first}"
             );
             Row::new("quorum", words).toned(Tone::Notice)

@@ -93,7 +93,7 @@ pub(super) fn release(text: &str) -> Result<Release, String> {
         None => {
             let newest = levels::with_next().last().map(|(r, _)| r.to_string());
             let newest = newest.unwrap_or_default();
-            Err(format!("known are releases from 3.0 to {newest}"))
+            Err(format!("expected a release from 3.0 to {newest}"))
         }
     }
 }

@@ -124,7 +124,7 @@ impl Screen<'_> {
         }
         answer.remedy.iter().flat_map(|remedy| &remedy.actions).find_map(|action| match action {
             Action::FinishMigration => Some(
-                "the migration from ZooKeeper is not finished, and Kafka 4.x does not know what only ZooKeeper has"
+                "the migration from ZooKeeper is not finished, and Kafka 4.x cannot finish it"
                     .to_owned(),
             ),
             Action::RaiseFirst { .. } => {
@@ -138,9 +138,9 @@ impl Screen<'_> {
     fn headline(&self, answer: &Answer) -> String {
         let target = self.target(answer);
         match self.accepted {
-            None => "Unknown: records that may decide otherwise could not be applied.".to_owned(),
+            None => "Unknown: some records could not be applied, and they may change the answer.".to_owned(),
             Some(true) if answer.verdicts.iter().all(|verdict| verdict.from == verdict.change.level) => {
-                format!("Yes, and nothing would change: {target} is what the cluster has.")
+                format!("Yes, but nothing would change: the cluster is already at {target}.")
             }
             Some(true) => {
                 let is_down = answer.verdicts.first().is_some_and(|verdict| verdict.change.level < verdict.from);

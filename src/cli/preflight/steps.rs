@@ -57,8 +57,8 @@ impl Words<'_> {
                     }
                 }
                 Action::FinishMigration => {
-                    let words = "finish the migration from ZooKeeper with the release that runs: `kraftlens audit` shows \
-                                 what it waits for";
+                    let words = "finish the migration from ZooKeeper on the current release: `kraftlens audit` shows \
+                                 what is missing";
                     steps.push(Step::Order(words.to_owned()));
                     continue;
                 }

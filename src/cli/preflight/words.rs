@@ -206,11 +206,11 @@ impl<'a> Words<'a> {
         let (min, max) = local.ranges.get(METADATA_VERSION).copied().unwrap_or((0, 0));
         let release = local.release.map_or_else(|| "an unknown release of Kafka".to_owned(), |r| format!("Kafka {r}"));
         let why = match local.source {
-            RangeSource::Given => "as --release says",
-            RangeSource::Registration => "as it registered",
-            RangeSource::Brokers => "as the newest broker does; if it runs another, add --release",
+            RangeSource::Given => "from --release",
+            RangeSource::Registration => "from its registration",
+            RangeSource::Brokers => "assumed from the newest broker; override with --release",
             RangeSource::NoLeader | RangeSource::NotRegistered | RangeSource::Permissive => {
-                "the newest known release; if it runs another, add --release"
+                "assumed to be the newest known release; override with --release"
             }
         };
         format!("{who}, with {release} (levels {min} to {max}), {why}")
@@ -225,7 +225,7 @@ impl<'a> Words<'a> {
         }
         match &voters.source {
             VoterSource::Nowhere if self.cluster.kraft_version > 0 => {
-                "in the log; where controller.quorum.voters is still set, add --server-properties or --voters"
+                "in the log; if controller.quorum.voters is still set, add --server-properties or --voters"
                     .to_owned()
             }
             VoterSource::Nowhere => {
@@ -299,11 +299,11 @@ impl<'a> Words<'a> {
             Refusal::Lowers => format!("{feature} is at {from}, so {to} is a downgrade"),
             Refusal::Raises => format!("{feature} is at {from}, so {to} is an upgrade"),
             Refusal::NotALevel => format!("{feature} has no level {}", verdict.change.level),
-            Refusal::CrossesChange { .. } => format!("{feature} can't go back from {from} to {to}"),
-            Refusal::NoWayBack => format!("{KRAFT_VERSION} never goes back"),
+            Refusal::CrossesChange { .. } => format!("{feature} can't be downgraded from {from} to {to}"),
+            Refusal::NoWayBack => format!("{KRAFT_VERSION} cannot be downgraded"),
             Refusal::NotAFeature => format!("Kafka has no feature {feature}"),
             Refusal::Requires { feature: other, level, has } => format!(
-                "{feature} {to} needs {other} {} or later, and that is at {}",
+                "{feature} {to} needs {other} {} or later, which is at {}",
                 Self::level(other, *level),
                 Self::level(other, *has)
             ),
@@ -327,7 +327,7 @@ impl<'a> Words<'a> {
         let since = mark.and_then(|c| c.mark).and_then(|m| self.since(m.since));
         let since = since.map_or_else(String::new, |s| format!(" since {s}"));
         let voter = if self.cluster.required_voters().contains(&id) {
-            format!(", though {} must have a registration that counts", self.required_voter())
+            format!(", though {} must have a valid registration", self.required_voter())
         } else {
             String::new()
         };
@@ -351,7 +351,7 @@ impl<'a> Words<'a> {
             let lowest = self.cluster.metadata_version.and_then(Loss::lowest_reachable);
             if let (Refusal::CrossesChange { .. }, Some(lowest)) = (refusal, lowest) {
                 words
-                    .push_str(&format!(". Metadata records changed at {lowest}, and no release goes back beyond that"));
+                    .push_str(&format!(". Metadata records changed at {lowest}, and no release can downgrade past that"));
             }
             told.push(words);
         }

@@ -334,7 +334,7 @@ impl Line<'_, '_, '_> {
         let hides_bytes = self.hides_bytes(Some(decoded.frame.api_key));
         let fault = match given {
             DecodedRecord::Assumed(..) => {
-                Some(format!("unknown version, read by the layout of version {}", decoded.frame.version))
+                Some(format!("unknown version, read with the layout of version {}", decoded.frame.version))
             }
             DecodedRecord::Misfit(_, fault) => Some(format!("not applied: {fault}")),
             DecodedRecord::Leftover(_) => {

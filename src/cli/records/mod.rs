@@ -101,7 +101,7 @@ impl RecordsArgs {
 
 pub(crate) fn run(args: &RecordsArgs, common: &Common, console: &mut Console<'_>) -> Answer {
     if args.from == Some(Start::End) && !args.follow {
-        return Err(usage("nothing is behind the end: --from end is for --follow"));
+        return Err(usage("--from end needs --follow"));
     }
     // What makes no sense is refused before anything is read.
     args.selection(common.schemas(), [None; 2])?;
@@ -130,7 +130,7 @@ pub(crate) fn run(args: &RecordsArgs, common: &Common, console: &mut Console<'_>
         Format::Text => Box::new(text::Text::new(paint, reveal, args.noops || args.raw, args.raw)),
         Format::Jsonl => Box::new(jsonl::JsonLines::new(reveal, args.raw)),
         Format::DumpLog if args.raw => {
-            return Err(usage("--raw has text and jsonl only; dump-log is Kafka's form"));
+            return Err(usage("--raw works only with -o text and -o jsonl"));
         }
         Format::DumpLog => Box::new(dump_log::DumpLog::new(reveal, terminal)),
     };
@@ -144,7 +144,7 @@ pub(crate) fn run(args: &RecordsArgs, common: &Common, console: &mut Console<'_>
     if !selection.is_all() && walked.shown == 0 && following.is_none() {
         let begins = log.batches().next().map_or(Offset(0), |first| first.header().base_offset);
         let begins = if begins.0 > 0 { format!("; the first one here has offset {begins}") } else { String::new() };
-        writeln!(console.err, "kraftlens: no record fits{begins}")?;
+        writeln!(console.err, "kraftlens: no record matches{begins}")?;
     }
     problems.extend(walked.problems);
     Ok(Outcome::of(&problems))

@@ -25,7 +25,7 @@ pub(super) fn header_json(batch: &Batch<'_>, out: &mut String) {
 /// A record, for people.
 pub(super) fn record_text(step: &Step<'_, '_>, reveal: bool, paint: Paint, out: &mut String) {
     if step.batch.is_inflated() {
-        let text = "    positions count in the decompressed records of the batch";
+        let text = "    positions are relative to the decompressed batch";
         out.add(&paint.text(Tone::Quiet, text)).add("\n");
     }
     let parts = record(step.batch, step.record, reveal);

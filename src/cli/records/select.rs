@@ -123,9 +123,8 @@ pub(super) fn parse_type(text: &str, schemas: &Schemas) -> Result<TypeChoice, St
     }
     let nearest = known_types(schemas).filter_map(|(name, _)| Some((distance(&plain(name), &wanted)?, name))).min();
     Err(match nearest {
-        Some((_, name)) => format!("no type of record has this name; {name} is one"),
-        None => "no type of record has this name; TOPIC_RECORD, TopicRecord and its apiKey 2 \
-              are one, LEADER_CHANGE another"
+        Some((_, name)) => format!("unknown record type; did you mean {name}?"),
+        None => "unknown record type; write it as TOPIC_RECORD, TopicRecord, 2 or LEADER_CHANGE"
             .to_owned(),
     })
 }

@@ -106,15 +106,15 @@ impl Text {
             add(format_args!("{}", self.paint.text(Tone::Bad, text)));
         }
         if !batch.is_crc_right() {
-            let text = format!("CRC wrong! stored {}, of the bytes {}", header.crc, batch.computed_crc());
+            let text = format!("CRC wrong! stored {}, computed {}", header.crc, batch.computed_crc());
             add(format_args!("{}", self.paint.text(Tone::Bad, text)));
         }
         if batch.is_cut() {
             add(format_args!("{}", self.paint.text(Tone::Bad, "cut!")));
         }
         match (batch.is_trusted(), batch.counts()) {
-            (false, true) => add(format_args!("applied all the same")),
-            (true, false) => add(format_args!("left out: Kafka cuts it off")),
+            (false, true) => add(format_args!("applied anyway")),
+            (true, false) => add(format_args!("ignored: Kafka truncates it")),
             _ => {}
         }
         line

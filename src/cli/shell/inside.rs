@@ -69,7 +69,7 @@ impl Commands for Inside {
 
     fn run(&self, seen: &Seen, words: &[String], watch: &Watch) -> String {
         if words.iter().any(|word| word == "--follow") {
-            return "Here F follows what a node writes, in all views.\n".to_owned();
+            return "In the browser, press F to follow the log.\n".to_owned();
         }
         let mut out = Bounded { bytes: Vec::new(), watch };
         let mut err = Vec::new();
@@ -119,10 +119,10 @@ struct Bounded<'w> {
 impl Write for Bounded<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if !self.watch.go_on(0) {
-            return Err(io::Error::other("nobody waits for it"));
+            return Err(io::Error::other("the command was canceled"));
         }
         if self.bytes.len().saturating_add(bytes.len()) > MOST {
-            let words = "there is more than 16 MiB of it: run it outside the browser ($ shows how)";
+            let words = "the output exceeds 16 MiB: run it outside the browser ($ shows how)";
             return Err(io::Error::other(words));
         }
         self.bytes.extend_from_slice(bytes);

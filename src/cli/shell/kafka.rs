@@ -41,16 +41,16 @@ const fn command(
 
 // The words of Kafka's help are not repeated: these say the same in ours.
 static COMMANDS: [Command; 10] = [
-    command("cat", false, 1, None, "NODE...", "what a leaf holds, in Kafka's words"),
-    command("cd", true, 0, Some(1), "[NODE]", "go to a directory; to the root without one"),
-    command("exit", true, 0, Some(0), "", "end the prompt, as Ctrl-D does"),
-    command("find", false, 0, None, "[NODE...]", "the paths of nodes and of all below them"),
+    command("cat", false, 1, None, "NODE...", "print an entry in Kafka's format"),
+    command("cd", true, 0, Some(1), "[NODE]", "change directory (default: the root)"),
+    command("exit", true, 0, Some(0), "", "exit the shell, like Ctrl-D"),
+    command("find", false, 0, None, "[NODE...]", "list paths recursively"),
     command("help", true, 0, Some(0), "", "this list"),
     command("history", true, 0, Some(1), "[COUNT]", "the lines typed so far, or the last COUNT"),
-    command("ls", false, 0, None, "[NODE...]", "the names below nodes"),
+    command("ls", false, 0, None, "[NODE...]", "list a directory"),
     command("man", true, 1, Some(1), "COMMAND", "what one command does"),
-    command("pwd", true, 0, Some(0), "", "the directory that paths without a leading slash start at"),
-    command("tree", false, 1, None, "NODE...", "all below nodes, with what the leaves hold"),
+    command("pwd", true, 0, Some(0), "", "print the current directory"),
+    command("tree", false, 1, None, "NODE...", "print entries and their contents recursively"),
 ];
 
 /// What a line of words asks for.
@@ -88,7 +88,7 @@ pub(crate) fn batch(path: &Path, words: &[String], common: &Common, console: &mu
     let mut shell = KafkaShell::new(tree, false);
     // Kafka: its own arguments are read by the same rules first, and an option stops it there.
     if let Some(option) = words.iter().find(|word| is_option(word)) {
-        return Err(usage(format!("{option} is not an argument of a command of Kafka's shell")));
+        return Err(usage(format!("Kafka's shell does not accept {option}")));
     }
     let after = shell.answer(words, &[], console)?;
     Ok(Outcome { failed: after == After::Failed, ..Outcome::of(state.problems()) })

@@ -69,7 +69,7 @@ pub(crate) fn run(args: &ShellArgs, common: &Common, console: &mut Console<'_>) 
     let words = first.map(|word| word.as_os_str()).into_iter().chain(args.words.iter().map(OsString::as_os_str));
     let words: Vec<String> = words.map(|word| word.to_string_lossy().into_owned()).collect();
     if words.is_empty() && path == Path::new(STDIN) {
-        return Err(usage("standard input gives the metadata, so the commands cannot come from there: add a COMMAND"));
+        return Err(usage("stdin is used for the metadata, so there is no prompt: add a COMMAND"));
     }
     if args.compat && !words.is_empty() {
         return kafka::batch(path, &words, common, console);

@@ -18,12 +18,12 @@ use std::path::PathBuf;
 
 /// What only the prompt has.
 const PROMPT: [Own; 6] = [
-    ("cd", "[NODE]", "Go to a directory of the tree; without one to the root"),
-    ("pwd", "", "Print the directory that relative paths begin at"),
+    ("cd", "[NODE]", "Change directory (default: the root)"),
+    ("pwd", "", "Print the current directory"),
     ("history", "[COUNT]", "Print the lines typed so far, or the last COUNT"),
     ("man", "COMMAND", "Show the help of a command, as `COMMAND --help` does"),
     ("help", "[COMMAND]", "Print this list"),
-    ("exit", "", "End, as Ctrl-D does"),
+    ("exit", "", "Exit, like Ctrl-D"),
 ];
 
 /// Of the command line, and not of the prompt.
@@ -113,8 +113,7 @@ impl<'a> OurShell<'a> {
             }
             writeln!(
                 console.out,
-                "\nPATH of a command is left out here. Tab completes; `COMMAND --help` explains \
-                                   one."
+                "\nOmit PATH here. Tab completes; `COMMAND --help` explains one."
             )?;
             return Ok(After::Done);
         };
@@ -183,7 +182,7 @@ impl<'a> OurShell<'a> {
             }
         };
         if line.common.schema.is_some() {
-            return Err(usage("--schema is given before the prompt begins"));
+            return Err(usage("--schema can only be given when the shell starts"));
         }
         let mut common = self.common.with(&line.common);
         let own = line.command.as_ref().and_then(Command::at);

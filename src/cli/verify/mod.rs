@@ -72,7 +72,8 @@ pub(crate) fn run(args: &VerifyArgs, common: &Common, console: &mut Console<'_>)
             if folders.len() > MOST {
                 let count = folders.len();
                 common.note(format!(
-                    "the first {MOST} of {count} metadata directories are checked; name a directory below for others"
+                    "checked only the first {MOST} of {count} metadata directories; give a subdirectory to check the \
+                     others"
                 ));
                 folders.truncate(MOST);
             }
@@ -107,7 +108,7 @@ pub(crate) fn run(args: &VerifyArgs, common: &Common, console: &mut Console<'_>)
     if all.len() > 1 {
         let bad = all.iter().filter(|verified| worst(verified) > Some(Severity::Info)).count();
         let (words, tone) = match bad {
-            0 => (format!("All {} copies are sound.", all.len()), Tone::Heading),
+            0 => (format!("All {} copies are intact.", all.len()), Tone::Heading),
             bad => (
                 format!("{bad} of {} copies {}.", all.len(), if bad == 1 { "has problems" } else { "have problems" }),
                 Tone::Bad,

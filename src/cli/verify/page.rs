@@ -17,8 +17,8 @@ pub(super) fn page(report: &Report, problems: &[Problem]) -> Page {
     let causes = Cause::group(problems.to_vec()).len();
     let worst = problems.iter().map(|problem| problem.severity).max();
     match (causes, totals.files) {
-        (0, 1) => page.line("The file is sound.", Tone::Heading),
-        (0, _) => page.line(format!("All {files} are sound."), Tone::Heading),
+        (0, 1) => page.line("The file is intact.", Tone::Heading),
+        (0, _) => page.line(format!("All {files} are intact."), Tone::Heading),
         _ => page.line(format!("{} in {files}", counted(causes, "problem", "problems")), worst.and_then(Tone::of)),
     }
     list(problems, report, &mut page);
@@ -77,7 +77,7 @@ fn checked(report: &Report) -> Vec<Row> {
     let mut rows = vec![Row::new("checked", parts.join(", "))];
     rows.extend(report.at_start.iter().map(|step| Row::new("at start", format!("Kafka {}", step.words))));
     if report.at_start.is_empty() && report.folder.is_some() {
-        rows.push(Row::new("at start", "Kafka opens all of it"));
+        rows.push(Row::new("at start", "Kafka loads everything"));
     }
     rows.extend(report.proofs.iter().map(proved));
     rows
@@ -108,9 +108,9 @@ fn proved(proof: &Proof) -> Row {
     let snapshot = format!("snapshot {}-{}", proof.end, proof.epoch);
     let known = |count| format!("{} with a known cause", counted(Thousands(count), "object", "objects"));
     let (tone, words) = match &proof.verdict {
-        Verdict::Equal { from } => (None, format!("{snapshot} is what the log gives from offset {from} on")),
+        Verdict::Equal { from } => (None, format!("{snapshot} matches the log replayed from offset {from}")),
         Verdict::Differs { unexplained: 0, explained, .. } => {
-            (None, format!("{snapshot} is what the log gives, but for {}", known(*explained)))
+            (None, format!("{snapshot} matches the log, except for {}", known(*explained)))
         }
         Verdict::Differs { from, unexplained, explained } => {
             let also = if *explained == 0 { String::new() } else { format!(", and in {}", known(*explained)) };

@@ -28,12 +28,12 @@ impl Restore<'_> {
             return;
         }
         let Some(target) = target(resource) else {
-            return self.note(Part::Configs, difference, "tools have no word for such a resource");
+            return self.note(Part::Configs, difference, "Kafka's tools do not support this resource type");
         };
         // Kafka: ConfigCommand.validatePropsKey, and commas separate the keys to delete.
         let plain = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'$' | b'.' | b'_' | b'-');
         if key.is_empty() || !key.bytes().all(plain) {
-            return self.note(Part::Configs, difference, "tools take no such key");
+            return self.note(Part::Configs, difference, "Kafka's tools do not accept this key");
         }
         let known = match Scope::of(kind) {
             Some(Scope::Broker) | None => true,
@@ -42,9 +42,9 @@ impl Restore<'_> {
         let cannot = match difference.field("value").map(|field| &field.before) {
             Some(None) => return self.set(Part::Configs, target, key, None),
             Some(Some(Value::Secret(_))) if !self.reveal => {
-                "a secret that the log holds; with --reveal it is set again"
+                "the value is a secret; add --reveal to restore it"
             }
-            Some(Some(_)) if !known => "Kafka 4.4 knows no such config and refuses to set it",
+            Some(Some(_)) if !known => "Kafka 4.4 rejects this config as unknown",
             Some(Some(Value::Text(value) | Value::Secret(value))) => {
                 return self.set(Part::Configs, target, key, Some(value.clone()));
             }
@@ -55,7 +55,7 @@ impl Restore<'_> {
 
     pub(super) fn quota(&mut self, difference: &Difference, entity: &Entity, key: &Arc<str>) {
         let Some(target) = quota_target(entity) else {
-            return self.note(Part::Quotas, difference, "tools have no word for such an entity");
+            return self.note(Part::Quotas, difference, "Kafka's tools do not support this entity type");
         };
         // Kafka: QuotaConfig of 4.4.0.
         let known: &[&str] = if target.iter().any(|(kind, _)| *kind == "ips") {
@@ -64,14 +64,14 @@ impl Restore<'_> {
             &["consumer_byte_rate", "controller_mutation_rate", "producer_byte_rate", "request_percentage"]
         };
         if !known.contains(&&**key) {
-            return self.note(Part::Quotas, difference, "Kafka 4.4 knows no such quota");
+            return self.note(Part::Quotas, difference, "Kafka 4.4 has no such quota");
         }
         match difference.field("value").map(|field| &field.before) {
             Some(None) => self.set(Part::Quotas, target, key, None),
             Some(Some(Value::Real(value))) if value.is_finite() => {
                 self.set(Part::Quotas, target, key, Some(JavaDouble(*value).to_string()));
             }
-            Some(Some(_)) => self.note(Part::Quotas, difference, "tools take finite numbers"),
+            Some(Some(_)) => self.note(Part::Quotas, difference, "Kafka's tools accept only finite numbers"),
             None => {}
         }
     }

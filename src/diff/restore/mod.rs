@@ -62,20 +62,20 @@ macro_rules! parts {
 }
 
 parts! {
-    Nodes "nodes, which no command brings back"
-    RaisedFeatures "feature levels that were higher"
-    NewTopics "topics that were not there"
-    OldTopics "topics and partitions that were there"
+    Nodes "nodes to restore by hand"
+    RaisedFeatures "feature levels to raise"
+    NewTopics "topics to delete"
+    OldTopics "topics and partitions to create"
     Configs "configs"
     Quotas "quotas"
-    Acls "ACLs that were there"
-    NewAcls "ACLs that were not there"
+    Acls "ACLs to add"
+    NewAcls "ACLs to remove"
     Credentials "credentials"
-    Replicas "where replicas were"
+    Replicas "replicas to move back"
     Leaders "who led"
-    LoweredFeatures "feature levels that were lower"
+    LoweredFeatures "feature levels to lower"
     Voters "voters"
-    Lost "what does not come back"
+    Lost "what cannot be restored"
 }
 
 /// Steps by part, each in the order in which they are to be done.
@@ -134,10 +134,10 @@ impl<'a> Restore<'a> {
             Id::Controller(id) => self.controller(difference, *id),
             Id::Voter(id) => self.voter(difference, *id),
             Id::StaticConfig(id, key) => self.static_config(difference, *id, key),
-            Id::ProducerIds => self.note(Part::Lost, difference, "producer ids are never given out twice"),
-            Id::ZkMigration => self.note(Part::Lost, difference, "a migration from ZooKeeper goes one way"),
+            Id::ProducerIds => self.note(Part::Lost, difference, "producer ids are never reused"),
+            Id::ZkMigration => self.note(Part::Lost, difference, "a migration from ZooKeeper cannot be reversed"),
             Id::Provenance | Id::EpochLeader(_) => {}
-            _ => self.note(Part::Lost, difference, "kraftlens knows no command that brings it back"),
+            _ => self.note(Part::Lost, difference, "there is no known command to restore it"),
         }
     }
 
@@ -163,7 +163,7 @@ fn without_nul(step: &mut Step) {
         });
         let line = [command.tool].into_iter().chain(words).collect::<Vec<_>>().join(" ");
         if line.contains('\0') {
-            *step = Step::Note(escape(&line).into_owned(), "no argument can hold a NUL".to_owned());
+            *step = Step::Note(escape(&line).into_owned(), "a command argument cannot contain NUL".to_owned());
         }
     }
 }

@@ -22,18 +22,18 @@ impl Restore<'_> {
         };
         // Kafka: FeatureCommand splits at the equals sign.
         if name.contains('=') || name.is_empty() {
-            self.note(Part::Lost, difference, "tools take no such name");
+            self.note(Part::Lost, difference, "Kafka's tools do not accept this name");
         } else if had > has {
             self.step(Part::RaisedFeatures, tool("upgrade").run());
         } else if name == KRAFT_VERSION {
-            self.note(Part::Lost, difference, format!("level {had}: kraft.version never goes back"));
+            self.note(Part::Lost, difference, format!("level {had}: kraft.version cannot be downgraded"));
         } else if name == METADATA_VERSION
             && let Some(blocker) = downgrade_blocker(has, had)
         {
             self.note(
                 Part::Lost,
                 difference,
-                format!("{}: Kafka refuses to go back below {}, which changed metadata", LevelText(had), blocker.name),
+                format!("{}: Kafka refuses to downgrade below {}, which changed metadata", LevelText(had), blocker.name),
             );
         } else {
             self.step(Part::LoweredFeatures, tool("downgrade").run());
@@ -46,7 +46,7 @@ impl Restore<'_> {
                 self.note(
                     Part::Nodes,
                     difference,
-                    "it was not there: stop it before it is unregistered, and have no replica on it",
+                    "it is new: move its replicas away and stop it before you unregister it",
                 );
                 self.step(Part::Nodes, unregister("unregister", id));
             }
@@ -69,7 +69,7 @@ impl Restore<'_> {
         };
         let former = former(difference, told);
         if !former.is_empty() {
-            self.note(Part::Nodes, difference, format!("by its files and software: {former}"));
+            self.note(Part::Nodes, difference, format!("set by its configuration and release: {former}"));
         }
     }
 
@@ -79,7 +79,7 @@ impl Restore<'_> {
                 self.note(
                     Part::Nodes,
                     difference,
-                    "it was not there: stop it before it is unregistered, which takes 4.4-IV2 (33)",
+                    "it is new: stop it before you unregister it, which needs 4.4-IV2 (33)",
                 );
                 self.step(Part::Nodes, unregister("unregister-controller", id));
             }
@@ -90,7 +90,7 @@ impl Restore<'_> {
                 } else if difference.field("decommissioned").is_some() {
                     let words = format!(
                         "it was decommissioned before: kafka-cluster.sh decommission-controller --controller-id {id}, \
-                         in a Kafka that has it"
+                         on patched Kafka"
                     );
                     self.note(Part::Nodes, difference, words);
                 }
@@ -128,7 +128,7 @@ impl Restore<'_> {
             ),
             _ => {
                 let former = former(difference, |_| true);
-                self.note(Part::Voters, difference, format!("by its files and disk: {former}"));
+                self.note(Part::Voters, difference, format!("set by its configuration and disk: {former}"));
             }
         }
     }

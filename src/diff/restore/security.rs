@@ -31,7 +31,7 @@ impl Restore<'_> {
 
     pub(super) fn credential(&mut self, difference: &Difference, mechanism: i8, user: &str) {
         let Some(name) = ScramMechanism(mechanism).name() else {
-            self.note(Part::Lost, difference, "Kafka knows no such mechanism");
+            self.note(Part::Lost, difference, "Kafka has no such mechanism");
             return;
         };
         let (add, blank) = (difference.action == Action::Added, user.is_empty());
@@ -51,8 +51,8 @@ impl Restore<'_> {
             self.note(
                 Part::Lost,
                 difference,
-                "the password, of which the log has no more than a proof; set it again with \
-                 kafka-configs.sh --alter --entity-type users",
+                "the password, of which the log has only a hash; set it again with kafka-configs.sh --alter \
+                 --entity-type users",
             );
         }
     }
@@ -60,10 +60,9 @@ impl Restore<'_> {
     pub(super) fn token(&mut self, difference: &Difference) {
         let words = match difference.action {
             Action::Added => {
-                "a token that was not there: kafka-delegation-tokens.sh --expire takes its HMAC, which \
-                 the log does not have"
+                "a new token: kafka-delegation-tokens.sh --expire needs its HMAC, which the log does not have"
             }
-            _ => "the token: kafka-delegation-tokens.sh --create makes another",
+            _ => "the token: kafka-delegation-tokens.sh --create creates a new one",
         };
         self.note(Part::Lost, difference, words);
     }
@@ -79,11 +78,11 @@ fn acl(image: &Image, at: RecordRef, how: &str) -> Result<Step, &'static str> {
         [rule.resource_name, rule.principal, rule.host].map(|text| text.to_str().into_owned());
     let kind = AclResourceType(rule.resource_type);
     let operation = AclOperation(rule.operation);
-    let operation = operation_name(kind, operation).ok_or("Kafka 4.4 knows no such operation on such a resource")?;
+    let operation = operation_name(kind, operation).ok_or("Kafka 4.4 does not support this operation on this resource type")?;
     let pattern = match AclPatternType(rule.pattern_type) {
         AclPatternType::LITERAL => "literal",
         AclPatternType::PREFIXED => "prefixed",
-        _ => return Err("tools take literal and prefixed names only"),
+        _ => return Err("Kafka's tools accept only literal and prefixed patterns"),
     };
     let (who, from) = match AclPermissionType(rule.permission_type) {
         AclPermissionType::ALLOW => ("--allow-principal", "--allow-host"),
@@ -93,10 +92,10 @@ fn acl(image: &Image, at: RecordRef, how: &str) -> Result<Step, &'static str> {
     // Kafka: AclCommand cuts blanks, and a principal is TYPE:NAME.
     let trimmed = |text: &String| text.trim_matches(|c: char| c <= ' ') == text;
     if ![&resource, &principal, &host].into_iter().all(trimmed) || resource.is_empty() {
-        return Err("tools cut the blanks around its names, or take none that is empty");
+        return Err("Kafka's tools trim spaces around names and reject empty ones");
     }
     if matches!(principal.split_once(':'), None | Some(("", _))) {
-        return Err("tools take a principal as TYPE:NAME");
+        return Err("Kafka's tools need a principal of the form TYPE:NAME");
     }
     let tool = Tool::new("kafka-acls.sh").cluster().word(how);
     let tool = match kind {
@@ -106,7 +105,7 @@ fn acl(image: &Image, at: RecordRef, how: &str) -> Result<Step, &'static str> {
         AclResourceType::TRANSACTIONAL_ID => tool.option("--transactional-id", &resource),
         AclResourceType::DELEGATION_TOKEN => tool.option("--delegation-token", &resource),
         AclResourceType::USER => tool.option("--user-principal", &resource),
-        _ => return Err("tools have no word for such a resource"),
+        _ => return Err("Kafka's tools do not support this resource type"),
     };
     Ok(tool
         .option("--resource-pattern-type", pattern)

@@ -88,7 +88,7 @@ impl Topics {
         let mut step = |part, step| restore.step(part, step);
         let (mut moved, mut lead) = (Vec::new(), Vec::new());
         for path in self.contested {
-            let words = "two topics had or have this name; tools reach one of them";
+            let words = "two topics share this name, and Kafka's tools can address only one";
             step(Part::Lost, Step::Note(path, words.to_owned()));
         }
         for (name, change) in self.by_name {
@@ -97,12 +97,12 @@ impl Topics {
             let path = Id::Topic(topic.id()).path(Some(&name));
             let note = |words: String| Step::Note(path.clone(), words);
             if !is_legal(&name) {
-                step(Part::Lost, note("Kafka's tools make and find no topic of such a name".to_owned()));
+                step(Part::Lost, note("Kafka's tools reject this topic name".to_owned()));
                 continue;
             }
             let Some(old) = old else {
                 if change.own && INTERNAL.contains(&&*name) {
-                    let words = "a topic of Kafka's own: brokers made it since, and clients need what is in it";
+                    let words = "an internal topic that the brokers have created since, and that clients depend on";
                     step(Part::Lost, note(words.to_owned()));
                 } else if change.own {
                     let tool = Tool::new("kafka-topics.sh").cluster().word("--delete");
@@ -112,7 +112,7 @@ impl Topics {
             };
             let mut assigned = BTreeSet::new();
             if now.is_none_or(|now| change.own && now.id() != old.id()) {
-                step(Part::Lost, note(format!("its id {}, and what was in it", old.id())));
+                step(Part::Lost, note(format!("its id {} and its data", old.id())));
             }
             if now.is_none() || change.missing {
                 let words = "its partitions are not numbered 0, 1, 2 and so on, or one has no replica";
@@ -121,12 +121,12 @@ impl Topics {
             }
             if !change.surplus.is_empty() {
                 let more = counted(change.surplus.len(), "partition", "partitions");
-                step(Part::Lost, note(format!("it has {more} more than it had, and Kafka takes none away")));
+                step(Part::Lost, note(format!("it has gained {more}, and Kafka cannot remove partitions")));
             }
             if change.directories > 0 {
                 let count = Thousands(change.directories);
                 let words =
-                    format!("the log directories of {count} partitions: metadata has ids, and tools take paths");
+                    format!("the log directories of {count} partitions: the metadata has ids, but the tools need paths");
                 step(Part::Lost, note(words));
             }
             assigned.extend(&change.moved);
@@ -156,7 +156,7 @@ impl Topics {
         }
         if self.follow > 0 {
             let count = Thousands(self.follow);
-            let words = format!("what is in sync and eligible of {count} partitions follows from their brokers");
+            let words = format!("the ISR and ELR of {count} partitions, which depend on their brokers");
             step(Part::Lost, Step::Note("/image/topics".to_owned(), words));
         }
     }
@@ -272,11 +272,11 @@ fn can_lead(before: &Image, old: &Partition, after: &Image, now: Option<&Partiti
     }
     let first = target(before, old).first().copied();
     if first != Some(leader.0) {
-        return Err(Some(format!("that {leader} led it, which is not its first replica: Kafka takes no wishes there")));
+        return Err(Some(format!("its leader {leader}: Kafka can only elect the preferred replica on request")));
     }
     if after.partition(now).isr.iter().any(|id| id == leader.0) {
         Ok(())
     } else {
-        Err(Some(format!("that {leader} led it, which is not in sync")))
+        Err(Some(format!("its leader {leader}, which is out of sync")))
     }
 }

@@ -24,7 +24,7 @@ pub(super) fn broker(difference: &Difference, id: i32, risks: &Risks<'_>, found:
         let reason = if difference.became("inControlledShutdown") {
             "fenced after it shut down"
         } else {
-            "fenced: it is down, or starts"
+            "fenced: it is down or starting"
         };
         found.add(R::BrokerFenced, reason);
     } else if difference.became("inControlledShutdown") {
@@ -42,7 +42,7 @@ pub(super) fn broker(difference: &Difference, id: i32, risks: &Risks<'_>, found:
         found.add(
             R::RackChanged,
             format!(
-                "{} before, {} now: its replicas were placed by the former",
+                "{} before, {} now: its replicas were placed for the old rack",
                 text_or(&field.before, "no rack"),
                 text_or(&field.after, "no rack")
             ),
@@ -130,12 +130,12 @@ pub(super) fn voter(difference: &Difference, risks: &Risks<'_>, found: &mut Foun
     let majority = left.div_euclid(2).saturating_add(1);
     let now = match left {
         0 => "the log names no voters any more".to_owned(),
-        1 => "the one voter left decides alone".to_owned(),
-        _ => format!("{majority} of {left} voters decide now"),
+        1 => "only one voter is left".to_owned(),
+        _ => format!("{majority} of {left} voters are now a majority"),
     };
     match difference.action {
         Action::Removed => found.add(R::VoterRemoved, format!("no longer a voter: {now}")),
-        Action::Added => found.add(R::VoterAdded, format!("a voter that was none: {now}")),
+        Action::Added => found.add(R::VoterAdded, format!("a new voter: {now}")),
         _ => {
             if difference.field("directoryId").is_some() {
                 found.add(
@@ -171,15 +171,15 @@ pub(super) fn feature(difference: &Difference, name: &str, found: &mut Found) {
     let (old, new) = (show(before), show(after));
     if after < before {
         let lost = if is_metadata_version && downgrade_blocker(before, after).is_some() {
-            ": what only the higher level can hold is lost"
+            ": metadata that needs the higher level is lost"
         } else {
             ""
         };
         found.add(R::FeatureLowered, format!("{new}, {old} before{lost}"));
     } else if name == KRAFT_VERSION {
-        found.add(R::FeatureRaised, "it cannot go back".to_owned());
+        found.add(R::FeatureRaised, "it cannot be downgraded".to_owned());
     } else if is_metadata_version && let Some(blocker) = downgrade_blocker(after, before) {
-        found.add(R::FeatureRaised, format!("it cannot go back below {}, which changed metadata", blocker.name));
+        found.add(R::FeatureRaised, format!("it cannot be downgraded below {}, which changed metadata", blocker.name));
     }
 }
 
@@ -195,6 +195,6 @@ pub(super) fn producer_ids(difference: &Difference, found: &mut Found) {
         return;
     };
     if after < before {
-        found.add(R::ProducerIdsWentBack, format!("the next is {after}, {before} before: ids are given out again"));
+        found.add(R::ProducerIdsWentBack, format!("the next is {after}, {before} before: ids are reused"));
     }
 }

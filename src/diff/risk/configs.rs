@@ -166,9 +166,9 @@ fn judge(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
             let (old, new) = (before.parts(), after.parts());
             let gains = |policy: &str| new.contains(policy) && !old.contains(policy);
             if gains("delete") {
-                found.add(R::CleanupChanged, format!("{}: old data is deleted, the last of a key too", change()));
+                found.add(R::CleanupChanged, format!("{}: old data is deleted, including the latest value of each key", change()));
             } else if gains("compact") {
-                found.add(R::CleanupChanged, format!("{}: all but the last of a key is deleted", change()));
+                found.add(R::CleanupChanged, format!("{}: only the latest value of each key is kept", change()));
             }
         }
         "remote.storage.enable" if before.is_true() && !after.is_true() => {
@@ -189,7 +189,7 @@ fn security(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
     const AUTHORIZATION: [&str; 4] =
         ["allow.everyone.if.no.acl.found", "authorizer.class.name", "principal.builder.class", "super.users"];
     if AUTHORIZATION.contains(&name) {
-        return found.add(R::AuthorizationChanged, "who may do what is decided otherwise");
+        return found.add(R::AuthorizationChanged, "authorization changes");
     }
     if name == "ssl.client.auth" {
         // Kafka: SslClientAuth.
@@ -204,7 +204,7 @@ fn security(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
     }
     let prefixes = ["ssl.", "sasl.", "security.", "listener.name."];
     if prefixes.iter().any(|prefix| name.starts_with(prefix)) || name == "listener.security.protocol.map" {
-        found.add(R::SecurityConfigChanged, "how clients and brokers are secured is set otherwise");
+        found.add(R::SecurityConfigChanged, "the security settings of clients or brokers change");
     }
 }
 
@@ -218,8 +218,8 @@ pub(super) fn quota(difference: &Difference, key: &str, found: &mut Found) {
     };
     let show = |value: f64| JavaDouble(value);
     match (side(&field.before), side(&field.after)) {
-        (None, Some(new)) => found.add(R::QuotaTightened, format!("held to {key} {}, and was not", show(new))),
-        (Some(old), None) => found.add(R::QuotaLoosened, format!("no longer held to {key} {}", show(old))),
+        (None, Some(new)) => found.add(R::QuotaTightened, format!("now limited to {key} {}", show(new))),
+        (Some(old), None) => found.add(R::QuotaLoosened, format!("no longer limited to {key} {}", show(old))),
         (Some(old), Some(new)) => {
             let code = if new < old { R::QuotaTightened } else { R::QuotaLoosened };
             found.add(code, format!("{} now, {} before", show(new), show(old)));

@@ -23,12 +23,12 @@ pub(super) fn topic(difference: &Difference, id: Uuid, risks: &Risks<'_>, found:
     };
     match difference.action {
         Action::Recreated => {
-            found.add(R::TopicRecreated, format!("another topic has the name now: what was in {of} is gone"))
+            found.add(R::TopicRecreated, format!("another topic has the name now: the data in {of} is gone"))
         }
-        Action::Removed => found.add(R::TopicRemoved, format!("deleted, and what was in {of}")),
+        Action::Removed => found.add(R::TopicRemoved, format!("deleted, with the data in {of}")),
         // Two topics of one name: it leads to the other of them now.
         Action::Changed if difference.former.is_some() => {
-            found.add(R::TopicRecreated, "the name leads to another topic: clients find other data under it")
+            found.add(R::TopicRecreated, "the name now belongs to a different topic, so clients see different data")
         }
         _ => {}
     }
@@ -44,7 +44,7 @@ pub(super) fn partition(difference: &Difference, topic: Uuid, number: i32, risks
     let Some(new) = new else {
         // That a topic is gone, or is another, is told of the topic.
         if after.is_some() {
-            found.add(R::PartitionRemoved, "gone, while its topic stays");
+            found.add(R::PartitionRemoved, "removed, although its topic still exists");
         }
         return;
     };
@@ -127,7 +127,7 @@ fn in_sync(old: Option<&Seen<'_>>, new: &Seen<'_>, (before, after): (Option<i32>
     let now = count(new);
     if under(new, after) && !was {
         let min = after.unwrap_or(1);
-        found.add(R::UnderMinIsr, format!("{now} in sync where {min} must be: writes with acks=all are refused"));
+        found.add(R::UnderMinIsr, format!("{now} in sync but {min} required: writes with acks=all are refused"));
     }
     let Some(old) = old else { return };
     let before = count(old);
@@ -148,7 +148,7 @@ fn replicas(old: &Seen<'_>, new: &Seen<'_>, same: bool, found: &mut Found) {
     }
     let stays = new.target.iter().any(|id| old.replicas.contains(id));
     if same && !stays && !old.replicas.is_empty() {
-        found.add(R::ReplicasReplaced, "none of the replicas is where one was before");
+        found.add(R::ReplicasReplaced, "all replicas moved to different brokers");
     }
 }
 

@@ -52,14 +52,14 @@ fn words(rule: &AccessControlEntryRecord<'_>) -> (String, String) {
 pub(super) fn credential(difference: &Difference, mechanism: i8, user: &str, risks: &Risks<'_>, found: &mut Found) {
     let name = ScramMechanism(mechanism).readable();
     match difference.action {
-        Action::Added => found.add(R::ScramAdded, format!("the user may log in by {name}, and could not before")),
+        Action::Added => found.add(R::ScramAdded, format!("the user can now log in with {name}")),
         Action::Removed => {
             let weaker = (1..mechanism).find(|code| risks.after.scram().get(&(*code, user.into())).is_some());
             match weaker.map(|code| ScramMechanism(code).readable()) {
                 Some(weaker) => {
                     found.add(R::ScramWeakened, format!("only the weaker {weaker} is left"));
                 }
-                None => found.add(R::ScramRemoved, format!("no longer logs in by {name}")),
+                None => found.add(R::ScramRemoved, format!("can no longer log in with {name}")),
             }
         }
         _ => {
@@ -71,7 +71,7 @@ pub(super) fn credential(difference: &Difference, mechanism: i8, user: &str, ris
             let secret = |name: &str| difference.field(name).is_some();
             // A salt is made anew with each password that is set.
             if secret("storedKey") || secret("serverKey") || secret("salt") {
-                found.add(R::ScramChanged, "the password was set again");
+                found.add(R::ScramChanged, "the password was changed");
             }
         }
     }
@@ -87,7 +87,7 @@ pub(super) fn token(difference: &Difference, found: &mut Found) {
         }
         (_, Some(owner)) => {
             let (before, after) = (text_or(&owner.before, "no one"), text_or(&owner.after, "no one"));
-            found.add(R::TokenAdded, format!("anyone who has this token acts as {after}, as {before} before"));
+            found.add(R::TokenAdded, format!("anyone who has this token acts as {after} instead of {before}"));
         }
         (_, None) => {}
     }

@@ -185,10 +185,10 @@ impl Timeline {
             None => format!("offset {offset}"),
         };
         let words = match (moment, self.reach()) {
-            (_, []) => "no state is in reach".to_owned(),
+            (_, []) => "no state is available".to_owned(),
             (None, [first, ..]) => {
                 let first = named(first.first, first.first_time);
-                format!("the first state in reach is that of {first}")
+                format!("the earliest available state is at {first}")
             }
             (Some(moment), [.., last]) => {
                 let reach = self.reach().iter();
@@ -200,11 +200,10 @@ impl Timeline {
                 let next = named(next.first, next.first_time);
                 match reach.clone().rfind(before) {
                     None => {
-                        format!("the first state in reach is that of {next}; asked for {moment}")
+                        format!("the earliest available state is at {next}, after {moment}")
                     }
                     Some(hole) => format!(
-                        "records are missing from offset {} to {next}, so that {moment} cannot be \
-                                           shown",
+                        "records are missing from offset {} to {next}, so {moment} cannot be shown",
                         hole.last
                     ),
                 }

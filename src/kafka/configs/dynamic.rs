@@ -152,7 +152,7 @@ pub fn ignored(key: &str, value: &str, for_all: bool) -> Option<String> {
     }
     let bare_name = definition(ConfigResourceType::BROKER, key).map_or(key, |definition| definition.name);
     if for_all && (one || (of_listener && FOR_ONE.binary_search(&bare_name).is_ok())) {
-        return Some("it has to be set for each broker by itself".to_owned());
+        return Some("it has to be set per broker".to_owned());
     }
     valid_values::refused_by(bare?, value)
 }

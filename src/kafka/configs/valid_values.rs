@@ -125,7 +125,7 @@ fn number(key: &str, value: &str, least: i64, greatest: i64) -> Option<String> {
     let (_, from, to) = BOUNDS.iter().find(|(name, ..)| *name == key)?;
     match key {
         "segment.bytes" if (OLD_SEGMENT..SEGMENT).contains(&number) => {
-            Some(format!("Kafka 4.1 and later want {SEGMENT} or more, which was {OLD_SEGMENT} before"))
+            Some(format!("Kafka 4.1 and later require at least {SEGMENT} (earlier releases: {OLD_SEGMENT})"))
         }
         "compression.gzip.level" if number == 0 => Some("it must be -1, or 1 to 9".to_owned()),
         _ if number < *from => Some(format!("it must be {from} or more")),

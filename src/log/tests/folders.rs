@@ -27,12 +27,12 @@ fn the_newest_complete_checkpoint_by_epoch_is_used() {
     why.sort_unstable();
     let wanted = [
         "being written when the node stopped",
-        "its name is not that of a segment or snapshot; open it by itself",
+        "it is not named like a segment or snapshot; open it directly",
         "no footer: it is not complete",
         "older than the snapshot that is used",
         "older than the snapshot that is used",
         "to be deleted",
-        "what format wrote for the first leader, not state",
+        "bootstrap records for the first leader, not cluster state",
     ];
     assert_eq!(why, wanted);
     let applied: Vec<_> = log.batches().map(|b| b.is_applied()).collect();
@@ -194,7 +194,7 @@ fn other_files_are_named_for_what_they_are() {
         }
     }
     let noise: Vec<_> = (0..500u32).map(|n| (n.wrapping_mul(2_654_435_761) >> 24) as u8).collect();
-    assert_eq!(refused(&Folder::new().put("x", noise), "x"), "not a file of Kafka's");
+    assert_eq!(refused(&Folder::new().put("x", noise), "x"), "not a Kafka file");
 }
 
 #[test]

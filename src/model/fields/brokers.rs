@@ -7,7 +7,7 @@ use crate::kafka::{levels, marks};
 use crate::model::{Id, Object, Part, Sink, Value};
 use crate::record::{MetadataRecord, Text};
 
-const ENDPOINTS: Field = Field::new("endpoints", T::Endpoints, "", "where it listens, by the name of the listener")
+const ENDPOINTS: Field = Field::new("endpoints", T::Endpoints, "", "endpoints by listener name")
     .read(|o, to| {
         to.fields();
         registration(o, &mut |part| {
@@ -20,7 +20,7 @@ const ENDPOINTS: Field = Field::new("endpoints", T::Endpoints, "", "where it lis
     });
 
 const FEATURES: Field =
-    Field::new("features", T::Ranges, "levels", "levels that it supports of each feature; 7+ has no end").read(
+    Field::new("features", T::Ranges, "levels", "supported range of each feature; 7+ has no upper limit").read(
         |o, to| {
             to.fields();
             registration(o, &mut |part| {
@@ -36,7 +36,7 @@ const FEATURES: Field =
     );
 
 const RELEASE: Field =
-    Field::new("release", T::Text, "", "Kafka release, judged by the levels of metadata.version that it supports")
+    Field::new("release", T::Text, "", "Kafka release, inferred from the supported metadata.version range")
         .follow(|o, to| to.put(metadata_version(o).and_then(|(_, max)| release(max))));
 
 const VERSION_MIN: Field = Field::new("metadataVersionMin", T::Number, "level", "lowest metadata.version it supports")
@@ -63,7 +63,7 @@ pub(in crate::model) static BROKER: &[Field] =
             .read(|o, to| to.put(o.broker().map(|b| b.broker.fenced))),
         Field::new("inControlledShutdown", T::Bool, "", "controlled shutdown in progress")
             .read(|o, to| to.put(o.broker().map(|b| b.broker.in_controlled_shutdown))),
-        Field::new("epoch", T::Number, "broker epoch", "its records must carry it")
+        Field::new("epoch", T::Number, "broker epoch", "broker epoch of this registration")
             .usual()
             .volatile()
             .read(|o, to| to.put(o.broker().map(|b| b.broker.epoch))),
@@ -86,7 +86,7 @@ pub(in crate::model) static BROKER: &[Field] =
             dirs.sort_by(crate::ids::Uuid::java_cmp);
             to.all(dirs.into_iter().map(Directory));
         }),
-        Field::new("cordonedLogDirs", T::Ids, "", "directories that take no new replicas; null when it does not say")
+        Field::new("cordonedLogDirs", T::Ids, "", "directories that take no new replicas; null if not reported")
             .read(|o, to| match o.broker().and_then(|b| b.cordoned) {
                 Some(dirs) => to.all(dirs.iter().map(Directory)),
                 None => to.null(),
@@ -95,13 +95,13 @@ pub(in crate::model) static BROKER: &[Field] =
             "fencedSince",
             T::Time,
             "",
-            "since when it is fenced, from a snapshot at the latest; null when it is not",
+            "when it was fenced (an upper bound if from a snapshot); null if it is not fenced",
         )
         .follow(|o, to| {
             let by = o.broker().filter(|b| b.broker.fenced).map(|b| b.broker.fenced_by);
             to.put(by.and_then(|by| o.log().origin(by)).map(|origin| origin.time));
         }),
-        Field::new("registeredSince", T::Time, "", "when this process registered, from a snapshot at the latest")
+        Field::new("registeredSince", T::Time, "", "when this process registered (an upper bound if from a snapshot)")
             .follow(|o, to| {
                 let at = o.broker().map(|b| b.broker.registration);
                 to.put(at.and_then(|at| o.log().origin(at)).map(|origin| origin.time));
@@ -116,11 +116,11 @@ pub(in crate::model) static BROKER: &[Field] =
             "staticConfigs",
             T::Number,
             "keys",
-            "configs of its file that it reported; null when it reports none at all",
+            "number of static configs reported; null if it does not report them",
         )
         .usual()
         .follow(|o, to| to.put(o.broker().and_then(|b| b.registration.static_configs.present()).map(|all| all.len()))),
-        Field::new("staticConfigsSize", T::Size, "bytes", "names and values of those").follow(|o, to| {
+        Field::new("staticConfigsSize", T::Size, "bytes", "names and values of its static configs").follow(|o, to| {
             let reported = o.broker().and_then(|b| b.registration.static_configs.present());
             let size = |value: Option<Text<'_>>| value.map_or(0, |value| value.bytes().len());
             let all = reported.map(|all| all.iter().map(|c| c.name.bytes().len().saturating_add(size(c.value))).sum());
@@ -133,13 +133,13 @@ pub(in crate::model) static CONTROLLER: &[Field] = &[
     Field::new("decommissioned", T::Bool, "", "its registration says that it was decommissioned")
         .usual()
         .read(|o, to| to.put(controller(o).map(|c| c.mark.is_some()))),
-    Field::new("decommissionedSince", T::Time, "", "since when, from a snapshot at the latest").usual().follow(
+    Field::new("decommissionedSince", T::Time, "", "when it was decommissioned (an upper bound if from a snapshot)").usual().follow(
         |o, to| {
             let since = controller(o).and_then(|c| o.log().origin(c.mark?.since));
             to.put(since.map(|origin| origin.time));
         },
     ),
-    Field::new("decommissionedAt", T::Number, "offset", "the record that says so, or the snapshot that has it").follow(
+    Field::new("decommissionedAt", T::Number, "offset", "the record or snapshot that decommissioned it").follow(
         |o, to| {
             let since = controller(o).and_then(|c| o.log().origin(c.mark?.since));
             to.put(since.map(|origin| origin.offset));
@@ -154,7 +154,7 @@ pub(in crate::model) static CONTROLLER: &[Field] = &[
         "decommissionedRanges",
         T::Text,
         "",
-        "what that registration says of features: kept, permissive or none",
+        "feature ranges in that registration: kept, permissive or none",
     )
     .follow(|o, to| to.put(controller(o).filter(|c| c.mark.is_some()).map(|_| ranges(o)))),
     Field::new("voter", T::Bool, "", "it is a live voter; null in a static quorum").usual().derive(|o, d, to| {

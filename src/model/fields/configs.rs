@@ -97,7 +97,7 @@ pub(in crate::model) static STATIC_CONFIG: &[Field] = &[
 pub(in crate::model) static EFFECTIVE_CONFIG: &[Field] = &[
     BROKER,
     NAME,
-    Field::new("value", T::Text, "", "the value in force").usual().derive(|o, d, to| {
+    Field::new("value", T::Text, "", "the effective value").usual().derive(|o, d, to| {
         let Some(Setting { key, value: Some(value), record, .. }) = setting(o, d) else {
             return to.null();
         };
@@ -116,7 +116,7 @@ pub(in crate::model) static EFFECTIVE_CONFIG: &[Field] = &[
 ];
 
 pub(in crate::model) static QUOTA: &[Field] = &[
-    Field::new("entity", T::Text, "", "whom it is for")
+    Field::new("entity", T::Text, "", "the entity that the quota applies to")
         .usual()
         .identity()
         .read(|o, to| to.put(entity(o).map(entity_name))),
@@ -126,14 +126,14 @@ pub(in crate::model) static QUOTA: &[Field] = &[
         .follow(|o, to| to.put(entity(o).and_then(|e| e.part("client-id")).flatten())),
     Field::new("ip", T::Text, "", "the address; null when it is for every address or names none")
         .follow(|o, to| to.put(entity(o).and_then(|e| e.part("ip")).flatten())),
-    Field::new("defaultFor", T::Texts, "", "parts that are the default for all without a quota of their own").follow(
+    Field::new("defaultFor", T::Texts, "", "entity types for which this is the default quota").follow(
         |o, to| {
             let defaults = entity(o).into_iter().flat_map(Entity::parts).filter(|(_, name)| name.is_none());
             to.all(defaults.map(|(kind, _)| kind));
         },
     ),
     NAME,
-    Field::new("value", T::Real, "as the key says", "bytes a second, percent of a thread, or changes a second")
+    Field::new("value", T::Real, "depends on the key", "bytes per second, percent of a thread, or operations per second")
         .usual()
         .read(|o, to| match o.part() {
             Part::Quota(value, _) => to.put(value),

@@ -19,13 +19,13 @@ pub(in crate::model) static ORIGIN: &[Field] = &[
         .follow(|o, to| to.put(o.origin().map(|origin| origin.file.to_string_lossy()))),
     Field::new("originPosition", T::Number, "byte", "where the record, or its compressed batch, begins")
         .follow(|o, to| to.put(o.origin().map(|origin| origin.position))),
-    Field::new("originOffset", T::Number, "offset", "its offset; in a snapshot the last one that that contains")
+    Field::new("originOffset", T::Number, "offset", "its offset; for a snapshot, the last offset it contains")
         .of_snapshot()
         .follow(|o, to| to.put(o.origin().map(|origin| origin.offset))),
     Field::new("originEpoch", T::Number, "epoch", "its leader epoch")
         .of_snapshot()
         .follow(|o, to| to.put(o.origin().map(|origin| origin.epoch))),
-    Field::new("originTime", T::Time, "", "when the leader appended it; in a snapshot at the latest")
+    Field::new("originTime", T::Time, "", "when the leader appended it (an upper bound if from a snapshot)")
         .of_snapshot()
         .follow(|o, to| to.put(o.origin().map(|origin| origin.time))),
     Field::new("originLeader", T::Number, "controller id", "the leader of that epoch; null for a snapshot")
@@ -160,7 +160,7 @@ pub(in crate::model) static FILE: &[Field] = &[
         .read(|o, to| to.put(file(o).and_then(LogFile::header_time))),
     Field::new("footer", T::Bool, "", "whether a snapshot is complete")
         .read(|o, to| to.put(file(o).filter(|file| file.kind().is_checkpoint()).map(LogFile::has_footer))),
-    Field::new("content", T::Fields, "", "what a small file beside the log says")
+    Field::new("content", T::Fields, "", "contents of a small file such as quorum-state")
         .read(|o, to| to.put(side_file(o).as_ref())),
 ];
 
@@ -197,7 +197,7 @@ pub(in crate::model) static PROBLEM: &[Field] = &[
     Field::new("severity", T::Text, "", "info, warning or error")
         .usual()
         .problem(|p, to| to.put(p.severity.to_string())),
-    Field::new("code", T::Text, "", "its kind, as `explain` takes it").usual().problem(|p, to| to.put(p.code.as_str())),
+    Field::new("code", T::Text, "", "its code, for `kraftlens explain`").usual().problem(|p, to| to.put(p.code.as_str())),
     Field::new("summary", T::Text, "", "what is wrong").usual().problem(|p, to| to.put(&*p.summary)),
     Field::new("damage", T::Bool, "", "bytes or records are damaged, missing or not understood")
         .problem(|p, to| to.put(p.code.is_damage())),
@@ -216,7 +216,7 @@ pub(in crate::model) static PROBLEM: &[Field] = &[
     Field::new("found", T::Text, "", "what is there").problem(|p, to| to.put(p.found.as_deref())),
     Field::new("against", T::Fields, "", "what it conflicts with, and where")
         .problem(|p, to| side(p.other.as_ref(), to)),
-    Field::new("because", T::Fields, "", "the damage that it follows from")
+    Field::new("because", T::Fields, "", "the damage that caused it")
         .problem(|p, to| side(p.because.as_ref(), to)),
     Field::new("lostRecords", T::Number, "records", "records lost by it")
         .problem(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.records))),
@@ -226,7 +226,7 @@ pub(in crate::model) static PROBLEM: &[Field] = &[
         .problem(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last))),
     Field::new("lostBytes", T::Size, "bytes", "bytes lost by it")
         .problem(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.bytes).map(Value::Size).as_ref())),
-    Field::new("readable", T::Fields, "", "batches that can be read all the same, and are not applied").problem(
+    Field::new("readable", T::Fields, "", "batches that are readable but not applied").problem(
         |p, to| {
             let all: Vec<Value> = p.offered.iter().map(|batch| offered(batch).into()).collect();
             to.all(all.iter());
@@ -235,13 +235,13 @@ pub(in crate::model) static PROBLEM: &[Field] = &[
     Field::new("kafka", T::Text, "", "what Kafka does with it").problem(|p, to| to.put(p.kafka.as_deref())),
     Field::new("restLoads", T::Bool, "", "whether the rest would load without this record")
         .problem(|p, to| to.put(p.rest_loads)),
-    Field::new("evidence", T::Fields, "", "the objects that it is about")
+    Field::new("evidence", T::Fields, "", "the affected objects")
         .problem(|p, to| to.put(p.evidence.as_ref().map(evidence).as_ref())),
-    Field::new("consequences", T::Fields, "", "partitions that it harms, counted").problem(|p, to| {
+    Field::new("consequences", T::Fields, "", "counts of affected partitions").problem(|p, to| {
         let all: Vec<Value> = p.consequences.iter().map(|follows| consequence(follows).into()).collect();
         to.all(all.iter());
     }),
-    Field::new("steps", T::Fields, "", "what helps, and when; what loses nothing comes first").problem(|p, to| {
+    Field::new("steps", T::Fields, "", "what to do and when, safest first").problem(|p, to| {
         let step = |step: &Step| Fields::new().with("when", step.when).with("what", &*step.what);
         let all: Vec<Value> = p.steps.iter().map(|one| step(one).into()).collect();
         to.all(all.iter());

@@ -28,7 +28,7 @@ pub(in crate::model) static VOTER: &[Field] = &[
     Field::new("directoryId", T::Id, "", "the directory of its metadata log")
         .usual()
         .read(|o, to| to.put(voter(o).map(|voter| voter.directory))),
-    Field::new("endpoints", T::Endpoints, "", "where it listens, by the name of the listener").usual().read(|o, to| {
+    Field::new("endpoints", T::Endpoints, "", "endpoints by listener name").usual().read(|o, to| {
         to.fields();
         for endpoint in voter(o).into_iter().flat_map(|voter| &voter.endpoints) {
             to.name(&endpoint.name);
@@ -78,7 +78,7 @@ pub(in crate::model) static ZK_MIGRATION: &[Field] = &[
             _ => None,
         });
     }),
-    Field::new("code", T::Number, "", "its code; logs of 3.4 have 1 and 2 the other way round").follow(|o, to| {
+    Field::new("code", T::Number, "", "its code; Kafka 3.4 swapped 1 and 2").follow(|o, to| {
         to.put(match o.part() {
             Part::ZkMigration(code, _) => Some(code),
             _ => None,

@@ -22,13 +22,13 @@ pub(in crate::model) static ACL: &[Field] = &[
     Field::new("resourceType", T::Text, "", "TOPIC, GROUP, CLUSTER, ...")
         .usual()
         .read(|o, to| to.put(acl(o).map(|r| AclResourceType(r.resource_type).readable().to_string()))),
-    Field::new("resourceName", T::Text, "", "the name or its beginning; * is any")
+    Field::new("resourceName", T::Text, "", "the name or prefix; * matches any")
         .usual()
         .read(|o, to| to.put(acl(o).map(|r| r.resource_name))),
     Field::new("patternType", T::Text, "", "LITERAL or PREFIXED")
         .usual()
         .read(|o, to| to.put(acl(o).map(|r| AclPatternType(r.pattern_type).readable().to_string()))),
-    Field::new("host", T::Text, "", "from where; * is anywhere").usual().read(|o, to| to.put(acl(o).map(|r| r.host))),
+    Field::new("host", T::Text, "", "client address; * matches any").usual().read(|o, to| to.put(acl(o).map(|r| r.host))),
 ];
 
 pub(in crate::model) static SCRAM: &[Field] = &[
@@ -42,7 +42,7 @@ pub(in crate::model) static SCRAM: &[Field] = &[
             _ => to.null(),
         }
     }),
-    Field::new("iterations", T::Number, "iterations", "rounds of the hash")
+    Field::new("iterations", T::Number, "iterations", "hash iterations")
         .usual()
         .read(|o, to| to.put(scram(o).map(|r| r.iterations))),
     Field::new("salt", T::Text, "", "secret").read(|o, to| secret(scram(o).map(|r| r.salt), to)),

@@ -12,7 +12,7 @@ pub(in crate::model) static TOPIC: &[Field] = &[
     Field::new("id", T::Id, "", "its id").usual().read(|o, to| to.put(o.topic().map(Topic::id))),
     Field::new("mirrorName", T::Text, "", "the cluster mirror that it is in; a draft of Kafka 4.5")
         .read(|o, to| to.put(mirror(o).map(|(name, _)| name))),
-    Field::new("mirrorDesiredState", T::Text, "", "what it is to do there: MIRRORING, PAUSED or STOPPED")
+    Field::new("mirrorDesiredState", T::Text, "", "desired mirror state: MIRRORING, PAUSED or STOPPED")
         .read(|o, to| to.put(mirror(o).map(|(_, state)| state.to_string()))),
     Field::new("partitions", T::Number, "partitions", "how many partitions it has")
         .usual()
@@ -21,7 +21,7 @@ pub(in crate::model) static TOPIC: &[Field] = &[
         "replicationFactor",
         T::Number,
         "replicas",
-        "replicas of its first partition, as kafka-topics.sh has it",
+        "replicas of its first partition, as kafka-topics.sh reports it",
     )
     .usual()
     .follow(|o, to| to.put(o.topic().and_then(|t| t.partitions().first()).map(Partition::replica_count))),
@@ -83,15 +83,15 @@ pub(in crate::model) static PARTITION: &[Field] = &[
         .read(|o, to| to.all(o.view().into_iter().flat_map(|v| v.directories.iter()).map(Directory))),
     Field::new("leaderRecoveryState", T::Text, "", "RECOVERED, or RECOVERING after an unclean election")
         .read(|o, to| to.put(o.partition().map(|p| if p.is_recovering() { "RECOVERING" } else { "RECOVERED" }))),
-    Field::new("leaderEpoch", T::Number, "epoch", "rises with every election")
+    Field::new("leaderEpoch", T::Number, "epoch", "increases with every election")
         .usual()
         .volatile()
         .packed(|p| Some(p.leader_epoch().0.into())),
-    Field::new("partitionEpoch", T::Number, "epoch", "rises with every change record")
+    Field::new("partitionEpoch", T::Number, "epoch", "increases with every change record")
         .usual()
         .volatile()
         .packed(|p| Some(p.partition_epoch().0.into())),
-    Field::new("leaderSince", T::Time, "", "since when it has this leader, or none; from a snapshot at the latest")
+    Field::new("leaderSince", T::Time, "", "when its leader last changed (an upper bound if from a snapshot)")
         .of_snapshot()
         .follow(|o, to| {
             to.put(o.partition().and_then(|partition| match partition.leader_record() {
@@ -106,7 +106,7 @@ pub(in crate::model) static PARTITION: &[Field] = &[
     Field::new("isrCount", T::Number, "replicas", "how many replicas are in sync")
         .counted(Partition::isr_count)
         .follows(),
-    Field::new("minIsr", T::Number, "replicas", "the min.insync.replicas in force")
+    Field::new("minIsr", T::Number, "replicas", "the effective min.insync.replicas")
         .usual()
         .derive(|o, d, to| to.put(min_isr(o, d).map(|(min, _, _)| min))),
     Field::new(
@@ -120,11 +120,11 @@ pub(in crate::model) static PARTITION: &[Field] = &[
         .follow(|o, to| to.put(o.partition().map(Partition::is_offline))),
     Field::new("leaderNotLive", T::Bool, "", "its leader is fenced or not registered")
         .derive(|o, d, to| to.put(o.partition().map(|p| !p.is_offline() && !d.is_live(p.leader().0)))),
-    Field::new("underReplicated", T::Bool, "", "fewer in-sync replicas than replicas, those being added left out")
+    Field::new("underReplicated", T::Bool, "", "fewer in-sync replicas than replicas, not counting those being added")
         .follow(|o, to| to.put(o.partition().map(Partition::is_under_replicated))),
     Field::new("underMinIsr", T::Bool, "", "offline, or fewer in-sync replicas than minIsr")
         .derive(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| is_under(p, min)))),
-    Field::new("atMinIsr", T::Bool, "", "just as many in-sync replicas as minIsr")
+    Field::new("atMinIsr", T::Bool, "", "exactly minIsr in-sync replicas")
         .derive(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| isr(p) == min))),
     Field::new("preferredLeader", T::Number, "broker id", "its first replica")
         .follow(|o, to| to.put(o.view().and_then(|v| v.replicas.first()))),

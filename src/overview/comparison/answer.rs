@@ -177,7 +177,7 @@ impl<'a> Names<'a> {
         found.unwrap_or_else(|| match is_partial {
             true => Answer::new(
                 Severity::Warning,
-                "The copies that could be read agree, but one that could not may go further.",
+                "The readable copies agree, but an unreadable one may have more records.",
             ),
             false => self.agreed(count),
         })
@@ -226,8 +226,8 @@ impl<'a> Names<'a> {
         answer.steps(observers.iter().map(|node| Step {
             when: Some(Step::LED),
             what: format!(
-                "controller {node} has no vote. If it is to have one, run there: kafka-metadata-quorum.sh {server} \
-                 add-controller"
+                "controller {node} has no vote. To make it a voter, run on that node: kafka-metadata-quorum.sh \
+                 {server} add-controller"
             ),
         }))
     }
@@ -258,10 +258,10 @@ impl<'a> Names<'a> {
                 format!("Split brain: {} and {} have no record in common.", self.names(&kept), self.names(&other))
             }
             (Some(offset), [_, _]) => {
-                format!("Split brain: {} each went on alone after offset {offset}{time}.", self.names(&both))
+                format!("Split brain: {} diverged after offset {offset}{time}.", self.names(&both))
             }
             (Some(offset), _) => format!(
-                "Split brain: {} and {} went on separately after offset {offset}{time}.",
+                "Split brain: {} and {} diverged after offset {offset}{time}.",
                 self.names(&kept),
                 self.names(&other)
             ),
@@ -295,7 +295,7 @@ impl<'a> Names<'a> {
         if others.iter().any(|other| directory(*other) != directory(keep)) {
             let (folder, count) = (self.folder(keep), others.len().saturating_add(1));
             let words = format!(
-                "Node {node} has {count} metadata directories here, and Kafka starts with one. {} goes furthest.",
+                "Node {node} has {count} metadata directories here, but Kafka accepts only one. {} is the newest.",
                 self.path(keep)
             );
             let answer = Answer::new(Severity::Error, words)
@@ -314,9 +314,9 @@ impl<'a> Names<'a> {
         } else if others.iter().all(|other| end(*other) == end(keep)) {
             format!("These copies of node {node} end at the same offset, and {path} has the fewest problems.")
         } else if is_behind {
-            format!("These are copies of node {node} at several times. {path} is the newest without damage.")
+            format!("These are copies of node {node} from different times. {path} is the newest without damage.")
         } else {
-            format!("These are copies of node {node} at several times. {path} is the newest.")
+            format!("These are copies of node {node} from different times. {path} is the newest.")
         };
         Some(Answer::new(None, words))
     }
@@ -338,9 +338,9 @@ impl<'a> Names<'a> {
             Some((*one, *other))
         })?;
         let (node, one, other) = (self.node(one)?, self.path(one), self.path(other));
-        let words = format!("{one} and {other} are different disks, and both say that they are of node {node}.");
+        let words = format!("{one} and {other} are different disks, but both claim to be node {node}.");
         let answer =
-            Answer::new(Severity::Error, words).why("Kafka has one node of each id: the second one is refused");
+            Answer::new(Severity::Error, words).why("node ids must be unique, so Kafka refuses the second one");
         Some(answer.step("find out whose disk each is, and correct node.id in the meta.properties of the wrong one"))
     }
 
@@ -364,7 +364,7 @@ impl<'a> Names<'a> {
         let all: Vec<String> = std::iter::once(first).chain(others).map(told).collect();
         let words = format!("The nodes do not agree on who votes: {}.", all.join(", but "));
         let answer = Answer::new(Severity::Error, words)
-            .why("each list has a majority of its own, so two leaders at once are possible")
+            .why("each list has its own majority, so two leaders at once are possible")
             .step("stop all controllers, and give every node the same controller.quorum.voters")
             .step("delete quorum-state where it has another list, and nothing else: Kafka 3.x refuses to start with it")
             .step("start all of them");
@@ -468,8 +468,8 @@ impl<'a> Names<'a> {
         let old = self.cluster.election.directories.get(&node);
         let old = old.map_or_else(String::new, |id| format!(" --controller-directory-id {id}"));
         let what = format!(
-            "node {node} has another disk than voter {node}: kafka-metadata-quorum.sh {} remove-controller \
-             --controller-id {node}{old}, then add-controller on that node",
+            "node {node} does not have the disk that voter {node} registered: kafka-metadata-quorum.sh {} \
+             remove-controller --controller-id {node}{old}, then add-controller on that node",
             self.server()
         );
         Step { when: Some(Step::LED), what }
@@ -541,7 +541,7 @@ impl<'a> Names<'a> {
                 "the log of {short} is gone or damaged, so the nodes here could elect a leader that lacks committed \
                  records"
             ))
-            .step(format!("compare with the copy of voter {absent}, or start it with the nodes whose logs are whole"))
+            .step(format!("compare with the copy of voter {absent}, or start it with the nodes whose logs are intact"))
             .step(format!("start {short} {when}"))
     }
 
@@ -550,7 +550,7 @@ impl<'a> Names<'a> {
         match self.cluster.verdict {
             Verdict::SnapshotsDiffer => {
                 let words =
-                    "The logs agree, but snapshots of one name differ: nodes that start from them stay different.";
+                    "The logs agree, but snapshots with the same name differ, so nodes that load them will disagree.";
                 let snapshots = self.comparison.snapshots.iter().flat_map(|unequal| unequal.copies);
                 let copies: BTreeSet<usize> = snapshots.filter(|at| self.members().any(|m| m.copy == *at)).collect();
                 let checks = copies.iter().take(2).map(|at| format!("`kraftlens verify {}`", self.folder(*at)));
@@ -559,11 +559,12 @@ impl<'a> Names<'a> {
             }
             Verdict::Unconnected => Some(Answer::new(
                 Severity::Warning,
-                "No two copies differ, but some have no offset in common: nothing shows that they are one log.",
+                "No differences were found, but some copies do not overlap and cannot be compared.",
             )),
             Verdict::UncommittedTail => Some(Answer::new(
                 Severity::Info,
-                "The copies agree but for a tail that was probably never committed. Start the nodes: Kafka cuts it.",
+                "The copies agree except for a tail that was probably never committed. Start the nodes: Kafka \
+                 truncates it.",
             )),
             Verdict::OneHistory | Verdict::SplitBrain => None,
         }

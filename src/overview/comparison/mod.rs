@@ -330,13 +330,12 @@ impl Copies<'_> {
                 }
                 Committed::Majority { voters: 1, .. } => "the only voter holds them".to_owned(),
                 Committed::Majority { copies, voters } => {
-                    format!("{copies} of {voters} voters hold them, and they are of the newest epoch")
+                    format!("{copies} of {voters} voters hold them, and they are from the newest epoch")
                 }
                 Committed::AllVoters(voters) => {
                     format!("all {voters} voters hold them, so whoever is elected has them")
                 }
-                Committed::Unknown => "no snapshot proves any, nor does a majority of the voters hold records \
-                                       of the newest epoch"
+                Committed::Unknown => "there is no snapshot, and no majority of voters has records from the newest epoch"
                     .to_owned(),
             },
         }

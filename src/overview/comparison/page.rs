@@ -51,15 +51,15 @@ pub(crate) fn namesakes(comparison: &Comparison) -> Vec<String> {
     let mut all = Vec::new();
     for Namesakes { older, newer, .. } in of(Relation::Replaced) {
         all.push(format!(
-            "{}: the present cluster. {}: an older one with the same cluster.id. Keep it as an archive, and do not start \
-             it beside the others.",
+            "{}: the current cluster. {}: an older one with the same cluster.id. Keep it as an archive, and do not \
+             start it alongside the others.",
             copies(*newer),
             copies(*older)
         ));
     }
     for Namesakes { older, newer, .. } in of(Relation::FormattedAgain) {
         all.push(format!(
-            "{}: the node as it is. {}: the same node before it was formatted again, an archive.",
+            "{}: the current node. {}: the same node before it was formatted again, an archive.",
             copies(*newer),
             copies(*older)
         ));
@@ -79,8 +79,8 @@ pub(crate) fn namesakes(comparison: &Comparison) -> Vec<String> {
         let until = ends.next().filter(|_| ends.next().is_none());
         let until = until.map_or_else(String::new, |offset| format!(" up to offset {offset}"));
         all.push(format!(
-            "{} have the same records{until}, and then their own: a copy or a backup was started as a cluster of its own. \
-             Do not start them side by side.",
+            "{} have the same records{until}, then diverge: a copy or a backup was started as a separate cluster. Do \
+             not start them side by side.",
             listed(&clones)
         ));
     }
@@ -88,8 +88,9 @@ pub(crate) fn namesakes(comparison: &Comparison) -> Vec<String> {
     let strangers = first(Relation::Strangers);
     if !strangers.is_empty() {
         all.push(format!(
-            "The clusters of {} have only their cluster.id in common. Give new clusters an id of their own \
-             (kafka-storage.sh random-uuid): with one id Kafka does not notice when a node reaches the wrong cluster.",
+            "The clusters of {} have only their cluster.id in common. Give new clusters their own id \
+             (kafka-storage.sh random-uuid): with a shared id Kafka does not notice when a node reaches the wrong \
+             cluster.",
             listed(&strangers)
         ));
     }
@@ -112,8 +113,8 @@ fn misformatted(comparison: &Comparison) -> Vec<String> {
         let id = begun.iter().find(knows).and_then(|other| other.cluster.id.as_ref());
         if let Some(id) = id.filter(|id| *id != own) {
             found.push(format!(
-                "{} was formatted with cluster.id {own}, and node {node} belongs to {id}: Kafka refuses this directory \
-                 there. When the other nodes have a leader, format it again with --cluster-id {id}.",
+                "{} was formatted with cluster.id {own}, but node {node} belongs to {id}: Kafka refuses this \
+                 directory there. When the other nodes have a leader, format it again with --cluster-id {id}.",
                 names.path(member.copy)
             ));
         }

@@ -36,7 +36,7 @@ impl<R: BufRead> Read for Gzip<R> {
 
 fn in_words(error: io::Error) -> io::Error {
     let words = match error.kind() {
-        io::ErrorKind::UnexpectedEof => "the gzip is cut".to_owned(),
+        io::ErrorKind::UnexpectedEof => "the gzip is truncated".to_owned(),
         io::ErrorKind::TimedOut => return error,
         _ => format!("the gzip is damaged: {error}"),
     };

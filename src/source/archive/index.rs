@@ -24,7 +24,7 @@ impl Archive {
     fn add(&mut self, name: PathBuf, size: u64, data: Data) -> bool {
         if !self.budget.take(cost(&name)) {
             let count = self.members.len();
-            let what = format!("more than {count} members, which are not looked at");
+            let what = format!("more than {count} members; the rest are ignored");
             self.tell(Fault { position: 0, what });
             return false;
         }
@@ -71,7 +71,7 @@ impl Archive {
                             Data::Refused(TOPIC_DATA.into())
                         }
                         Ok(kept) if kept.worth == Worth::Nothing => {
-                            Data::Refused("it is not looked at in an archive; unpack it".into())
+                            Data::Refused("it is ignored inside an archive; unpack it".into())
                         }
                         Ok(kept) => kept.into_data(),
                         Err(why) => Data::Refused(why),

@@ -84,7 +84,7 @@ impl Archive {
                 Ok(room.len())
             });
             if added.ok() != Some(length) {
-                refused = Some("it is longer than any file of a log");
+                refused = Some("it is too large to be a log file");
                 return false;
             }
             if growing.bytes().len() >= ask_at && worth == Worth::Unclear {

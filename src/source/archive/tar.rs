@@ -19,7 +19,7 @@ const LONGEST: u64 = 64 << 10;
 const PIECES: usize = 10_000;
 
 /// What is said of a tar that ends between its members.
-const CUT_AT_END: &str = "it is cut: its last blocks are missing";
+const CUT_AT_END: &str = "it is truncated: its last blocks are missing";
 
 /// Where a tar is read from.
 pub(super) trait Stream: Read {
@@ -142,7 +142,7 @@ impl<S: Stream> Tar<S> {
             let left = self.content.saturating_add(self.padding);
             if self.at.saturating_add(left) > self.most {
                 let most = self.most >> 30;
-                tell(self.fault(format!("it goes on after {most} GiB, and no more than that is read")));
+                tell(self.fault(format!("only the first {most} GiB are read")));
                 return Ok(None);
             }
             let passed = self.stream.skip(left)?;
@@ -150,7 +150,7 @@ impl<S: Stream> Tar<S> {
             if passed < left {
                 tell(self.fault(match self.content.saturating_sub(passed) {
                     0 => CUT_AT_END.to_owned(),
-                    missing => format!("it is cut: {missing} bytes of its last member are missing"),
+                    missing => format!("it is truncated: {missing} bytes of its last member are missing"),
                 }));
                 return Ok(None);
             }
@@ -171,7 +171,7 @@ impl<S: Stream> Tar<S> {
             let size = header.entry_size();
             let (true, Ok(size)) = (is_header(&block), size) else {
                 if !astray {
-                    tell(self.fault("no header of a member where one is due: what lies before the next one is lost"));
+                    tell(self.fault("a member header is missing: the data up to the next header is lost"));
                 }
                 astray = true;
                 extended = Extended::default();
@@ -305,7 +305,7 @@ impl<S: Stream> Tar<S> {
     /// behind it.
     fn old_sparse(&mut self, header: &Header, entry: &mut Entry) -> io::Result<()> {
         let Some(gnu) = header.as_gnu() else {
-            entry.kind = Kind::Refused("a sparse file without a list of its pieces".to_owned());
+            entry.kind = Kind::Refused("a sparse file without a sparse map".to_owned());
             return Ok(());
         };
         let mut pieces = Vec::new();
@@ -407,7 +407,7 @@ impl<S: Stream> Tar<S> {
                 at = at.saturating_add(read as u64);
                 if read < wanted {
                     let missing = end.saturating_sub(at);
-                    return Some(format!("the archive is cut: {missing} bytes are missing"));
+                    return Some(format!("the archive is truncated: {missing} bytes are missing"));
                 }
             }
         }
@@ -444,7 +444,7 @@ fn set_pieces(entry: &mut Entry, size: Option<u64>, pieces: Vec<(u64, u64)>, sto
             entry.pieces = Some(pieces);
         }
         _ => {
-            let words = "a sparse file whose list of pieces does not fit its content";
+            let words = "a sparse file whose map does not match its content";
             entry.kind = Kind::Refused(words.to_owned());
         }
     }

@@ -35,8 +35,8 @@ pub(super) fn entries(bytes: &[u8], tell: &mut dyn FnMut(Fault), each: &mut dyn 
         Ok(zip) => listed(&zip, tell, each),
         Err(error) => {
             let what = match error.kind() {
-                ErrorKind::MissingEndOfCentralDirectory => "it is cut: the directory at its end is missing".to_owned(),
-                _ => format!("its directory does not read ({error})"),
+                ErrorKind::MissingEndOfCentralDirectory => "it is truncated: its central directory is missing".to_owned(),
+                _ => format!("its directory cannot be parsed ({error})"),
             };
             let position = error.eocd_offset().unwrap_or(bytes.len() as u64);
             tell(Fault { position, what });
@@ -53,7 +53,7 @@ fn listed(zip: &rawzip::ZipSliceArchive<&[u8]>, tell: &mut dyn FnMut(Fault), eac
             Ok(Some(header)) => header,
             Ok(None) => break,
             Err(error) => {
-                let what = format!("its directory does not read after {seen} members ({error})");
+                let what = format!("its directory cannot be parsed after {seen} members ({error})");
                 let position = zip.directory_offset();
                 return tell(Fault { position, what });
             }
@@ -74,7 +74,7 @@ fn listed(zip: &rawzip::ZipSliceArchive<&[u8]>, tell: &mut dyn FnMut(Fault), eac
         } else {
             match zip.get_entry(header.wayfinder()) {
                 Ok(entry) => packed(entry.compressed_data_range(), method, Some(header.crc32())),
-                Err(error) => Err(format!("its place in the archive does not read ({error})")),
+                Err(error) => Err(format!("its local header cannot be parsed ({error})")),
             }
         };
         let entry = Entry { name: text(header.file_path().as_bytes()), size: header.uncompressed_size_hint(), data };
@@ -86,7 +86,7 @@ fn listed(zip: &rawzip::ZipSliceArchive<&[u8]>, tell: &mut dyn FnMut(Fault), eac
         let announced = zip.entries_hint();
         tell(Fault {
             position: zip.eocd_offset(),
-            what: format!("{announced} members are announced, and its directory lists {seen}"),
+            what: format!("{announced} members are declared, but its directory lists {seen}"),
         });
     }
 }
@@ -104,7 +104,7 @@ fn in_turn(bytes: &[u8], tell: &mut dyn FnMut(Fault), each: &mut dyn FnMut(Entry
     while let Some((entry, next)) = local(bytes, at, &mut left) {
         let cut = entry.data.as_ref().is_ok_and(|packed| packed.crc.is_none());
         if cut {
-            let what = format!("the member {} is cut", entry.name);
+            let what = format!("the member {} is truncated", entry.name);
             tell(Fault { position: at as u64, what });
         }
         if !entry.name.ends_with('/') && !each(entry) {
@@ -148,13 +148,13 @@ fn local(bytes: &[u8], at: usize, left: &mut u64) -> Option<(Entry, Option<usize
         return refused("it is encrypted");
     }
     if method == CompressionMethod::STORE && trailed {
-        return refused("without the directory of the zip nobody knows where it ends");
+        return refused("its end is unknown without the zip's central directory");
     }
     if method != CompressionMethod::STORE && method != CompressionMethod::DEFLATE {
-        return refused("it is compressed by a method that is not read");
+        return refused("its compression method is not supported");
     }
     if stored == u32::MAX || size == u32::MAX {
-        return refused("without the directory of the zip its size is not known");
+        return refused("its size is unknown without the zip's central directory");
     }
     let mut crc = Some(crc);
     let mut size = u64::from(size);
@@ -240,16 +240,16 @@ impl Packed {
         let read = decoder.by_ref().take(most).read_to_end(&mut out);
         let got = out.len() as u64;
         let fault = match read {
-            Err(error) => Some(format!("its content does not expand ({error})")),
+            Err(error) => Some(format!("it cannot be decompressed ({error})")),
             // Only the beginning was wanted.
             Ok(_) if limit < size => None,
-            Ok(_) if self.crc.is_none() => Some("the archive is cut within it".to_owned()),
+            Ok(_) if self.crc.is_none() => Some("the archive ends in the middle of it".to_owned()),
             Ok(_) if got < size => {
                 let missing = size.saturating_sub(got);
-                Some(format!("it expands to {missing} bytes less than announced"))
+                Some(format!("it expands to {missing} bytes less than declared"))
             }
             Ok(_) if decoder.read(&mut [0]).is_ok_and(|n| n > 0) => {
-                Some("it expands to more bytes than announced".to_owned())
+                Some("it expands to more bytes than declared".to_owned())
             }
             Ok(_) => self.check(&out),
         };
@@ -259,13 +259,13 @@ impl Packed {
     /// Whether bytes have the right sum; if not, in words.
     pub(super) fn check(&self, bytes: &[u8]) -> Option<String> {
         let Some(stored) = self.crc else {
-            return Some("the archive is cut within it".to_owned());
+            return Some("the archive ends in the middle of it".to_owned());
         };
         let mut crc = Crc::new();
         crc.update(bytes);
         (crc.sum() != stored).then(|| {
             let computed = crc.sum();
-            format!("its CRC in the zip is {stored}, and that of its bytes {computed}")
+            format!("its CRC in the zip is {stored}, but the computed CRC is {computed}")
         })
     }
 }

@@ -38,8 +38,8 @@ pub(super) fn tokens(text: &str) -> Result<Vec<Token>, Wrong> {
             (TokenKind::Mark(mark), mark.len())
         } else if matches!(first, '"' | '\'') {
             quoted(rest, first).ok_or_else(|| {
-                Wrong::new(at..text.len(), "a quoted value that does not end")
-                    .hint(format!("{first} begins it and has to end it"))
+                Wrong::new(at..text.len(), "unclosed quote")
+                    .hint(format!("add the closing {first}"))
             })?
         } else {
             // Commas in braces are of a pattern: orders-{a,b}.
@@ -52,7 +52,7 @@ pub(super) fn tokens(text: &str) -> Result<Vec<Token>, Wrong> {
                 // A lone exclamation mark.
                 Some(0) => {
                     let end = at.saturating_add(first.len_utf8());
-                    return Err(Wrong::new(at..end, format!("{first} is not an operator")).hint("not, != and !~ are"));
+                    return Err(Wrong::new(at..end, format!("{first} is not an operator")).hint("use not, != or !~"));
                 }
                 Some(length) => (word(rest, length), length),
                 None => (word(rest, rest.len()), rest.len()),

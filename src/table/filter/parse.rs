@@ -20,8 +20,8 @@ pub(super) fn parse(text: &str, kind: Kind) -> Result<Expression, FilterError> {
         let token = parser.peek();
         match token.kind {
             TokenKind::End => Ok(expression),
-            _ => Err(Wrong::new(token.span, "more than one test")
-                .hint("and, or join tests; a value with blanks or operators in it needs quotes")),
+            _ => Err(Wrong::new(token.span, "unexpected text after the condition")
+                .hint("join conditions with `and` or `or`; quote values that contain spaces or operators")),
         }
     };
     read().map_err(|wrong: Wrong| wrong.within(text))
@@ -80,7 +80,7 @@ impl Parser {
         }
         let token = self.peek();
         Err(match token.kind {
-            TokenKind::End => Wrong::new(open.clone(), "a parenthesis that does not end"),
+            TokenKind::End => Wrong::new(open.clone(), "unclosed parenthesis"),
             _ => Wrong::new(token.span, "a closing parenthesis was expected here"),
         })
     }
@@ -157,7 +157,7 @@ impl Parser {
                 Err(match after.kind {
                     TokenKind::Word(_) | TokenKind::Quoted(_) => no_operator(after.span),
                     _ if is_number(field.kind) => Wrong::new(span, message).hint(format!("{} > 0", field.name)),
-                    _ => Wrong::new(span, message).hint(format!("{} != null, for one", field.name)),
+                    _ => Wrong::new(span, message).hint(format!("for example {} != null", field.name)),
                 })
             }
             Side::Length(_) | Side::Quoted(_) => Err(Wrong::new(span, "a comparison is missing")),
@@ -172,11 +172,11 @@ impl Parser {
                 let open = self.next().span;
                 let name = self.next();
                 let TokenKind::Word(word) = name.kind else {
-                    return Err(Wrong::new(name.span, "len() takes a field with lists"));
+                    return Err(Wrong::new(name.span, "len() needs a list field"));
                 };
                 let field = self.field(&word, name.span.clone())?;
                 if kind_of(field).element().is_none() {
-                    let message = format!("{} is {}, no list", field.name, article(kind_of(field)));
+                    let message = format!("{} is {}, not a list", field.name, article(kind_of(field)));
                     return Err(Wrong::new(name.span, message).hint(self.lists()));
                 }
                 self.close(&open)?;
@@ -219,9 +219,9 @@ impl Parser {
         let lists = self.kind.fields().filter(|c| c.kind.element().is_some());
         let names: Vec<_> = lists.map(|c| c.name).collect();
         if names.is_empty() {
-            format!("{} have no field with lists", self.kind.plural())
+            format!("{} have no list fields", self.kind.plural())
         } else {
-            format!("fields with lists are {}", names.join(", "))
+            format!("the list fields are {}", names.join(", "))
         }
     }
 
@@ -239,7 +239,7 @@ impl Parser {
         let operator = self.next();
         let textual = |kind| matches!(kind, Type::Text | Type::Id);
         if !textual(kind_of(field).element().unwrap_or(kind_of(field))) {
-            let message = format!("{} is {}, and patterns match text", field.name, article(kind_of(field)));
+            let message = format!("{} is {}, but patterns match only text", field.name, article(kind_of(field)));
             return Err(Wrong::new(operator.span, message));
         }
         let token = self.next();
@@ -352,12 +352,12 @@ impl Parser {
     fn no_value(&self, word: &str, span: &Range<usize>, kind: Type) -> Wrong {
         let wrong = Wrong::new(span.clone(), format!("{word} is not {}", article(kind)));
         match kind {
-            Type::Time => wrong.hint("times are like 2026-01-01T00:00:00Z"),
-            Type::Size => wrong.hint("sizes are like 1467392, 10K, 1.4M or 2GiB; each unit is 1024 of the one before"),
-            Type::Bool => wrong.hint("true, false, yes and no are"),
+            Type::Time => wrong.hint("write times as 2026-01-01T00:00:00Z"),
+            Type::Size => wrong.hint("write sizes as 1467392, 10K, 1.4M or 2GiB; units are powers of 1024"),
+            Type::Bool => wrong.hint("use true, false, yes or no"),
             Type::Id => wrong.hint("ids have 22 base64url characters; LOST, MIGRATING and UNASSIGNED are ids too"),
             Type::Numbers | Type::Texts | Type::Ids => {
-                wrong.hint("a list is like (1, 2, 3); `contains` looks into one")
+                wrong.hint("write a list as (1, 2, 3); `contains` searches one")
             }
             _ => match self.kind.field(word).err().and_then(|e| e.nearest) {
                 Some(name) => wrong.hint(format!("did you mean {name}")),
@@ -378,7 +378,7 @@ impl Parser {
                     Some(value) => values.push(value),
                     None => return Err(self.no_value(&word, &token.span, kind)),
                 },
-                TokenKind::End => return Err(Wrong::new(open, "a list that does not end")),
+                TokenKind::End => return Err(Wrong::new(open, "unclosed list")),
                 TokenKind::Mark(mark) => {
                     return Err(Wrong::new(token.span, format!("a value was expected here, not {mark}")));
                 }
@@ -398,7 +398,7 @@ impl Parser {
                 Some(kind) => {
                     let message = format!("this is {}", article(kind));
                     return Err(Wrong::new(left_span.clone(), message)
-                        .hint("`contains` looks into a list; `=` compares it with one"));
+                        .hint("`contains` searches a list; `=` compares two lists"));
                 }
                 None => {
                     let field = self.expect_field(left, left_span)?;
@@ -414,7 +414,7 @@ impl Parser {
         let (right, span) = self.side()?;
         let field = self.expect_field(right, &span)?;
         let Some(element) = kind_of(field).element() else {
-            let message = format!("{} is {}, no list", field.name, article(kind_of(field)));
+            let message = format!("{} is {}, not a list", field.name, article(kind_of(field)));
             return Err(Wrong::new(span, message).hint(self.lists()));
         };
         let operand = self.operand(left, left_span, element)?;
@@ -495,7 +495,7 @@ fn fits(found: Type, wanted: Type, span: &Range<usize>, what: &str) -> Result<()
     if found == wanted || is_number(found) && is_number(wanted) {
         return Ok(());
     }
-    let message = format!("{what}, and the other side is {}", article(wanted));
+    let message = format!("{what}, but the other side is {}", article(wanted));
     Err(Wrong::new(span.clone(), message))
 }
 
@@ -506,7 +506,8 @@ fn no_order(operator: &Token, kind: Type) -> Wrong {
 
 fn no_operator(span: Range<usize>) -> Wrong {
     Wrong::new(span, "an operator was expected here")
-        .hint("= != < <= > >= ~ !~ =~ in, not in, contains, is null; and, or join tests; values with blanks are quoted")
+        .hint("= != < <= > >= ~ !~ =~ in, not in, contains, is null; join conditions with `and` or `or`; quote values \
+               with spaces")
 }
 
 /// What the values of a field are in a test.

@@ -110,7 +110,7 @@ impl Bytes {
         let file = escape(&file_name(batch.file().path())).into_owned();
         let place = match batch.is_inflated() {
             true => format!(
-                "{length} at byte {start} of what the batch at byte {} of {file} holds compressed",
+                "{length} at byte {start} of the decompressed batch at byte {} of {file}",
                 batch.position()
             ),
             false => format!("{length} at byte {start} of {file}"),

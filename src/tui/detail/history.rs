@@ -143,7 +143,7 @@ impl Changes {
         if self.lines.is_empty() {
             let words = match self.task {
                 Some(_) => "reading the log from its beginning …",
-                None => "no record is about it",
+                None => "no record mentions it",
             };
             let faint = canvas.style(Role::Faint);
             canvas.line(0).write(words, faint);

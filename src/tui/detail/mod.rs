@@ -58,7 +58,7 @@ fn why_offline(node: &Node, tree: &Tree<'_>, image: &Image) -> Option<String> {
         ([first, ..], ..) => format!("until a controller elects broker {first}"),
         (_, [], Some(last)) => format!("no replica is known to have all records; broker {last} led last"),
         (_, [], None) => "no replica is known to have all records".to_owned(),
-        (_, down, _) => format!("until one that has all records is up again: broker {}", listed(down)),
+        (_, down, _) => format!("until a complete replica is back: broker {}", listed(down)),
     })
 }
 
@@ -243,12 +243,12 @@ impl Detail {
             Page::Facts => return self.facts.draw(canvas),
             Page::Bytes => match &self.bytes {
                 Some(bytes) => return bytes.draw(canvas),
-                None if self.record.is_some() => "too large to be taken apart: see kraftlens records --raw",
-                None => "no record of its own: choose something inside it",
+                None if self.record.is_some() => "too large to show here: see kraftlens records --raw",
+                None => "it has no record: select something inside it",
             },
             Page::History => match &self.history {
                 Some(history) => return history.draw(canvas),
-                None => "no history of its own: choose one object",
+                None => "it has no history: select a single object",
             },
         };
         let faint = canvas.style(super::theme::Role::Faint);

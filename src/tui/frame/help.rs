@@ -22,7 +22,7 @@ struct Line {
 /// What the signs mean.
 const SIGNS: &[(Sign, &str)] = &[
     (Sign::Error, "an error, or a partition without a leader"),
-    (Sign::Warning, "a warning, or something that is not as it should be"),
+    (Sign::Warning, "a warning"),
     (Sign::Decommissioned, "a decommissioned controller"),
 ];
 
@@ -49,9 +49,9 @@ fn lines(model: &Model) -> Vec<Line> {
             add("", "", Role::Text);
         }
         add("Mouse", "", Role::Title);
-        add("  click", "choose; on the name of a column: sort", Role::Key);
+        add("  click", "select; on a column heading: sort", Role::Key);
         add("  double click", "as Enter", Role::Key);
-        add("  wheel", "scroll what is under it", Role::Key);
+        add("  wheel", "scroll the pane under the pointer", Role::Key);
         add("", "", Role::Text);
         add("Signs", "", Role::Title);
         for (sign, text) in SIGNS {
@@ -60,9 +60,9 @@ fn lines(model: &Model) -> Vec<Line> {
         return lines;
     }
     if model.is_choosing {
-        add("↑  ↓  PgUp  PgDn", "move; g and G: to the first and the last line", Role::Key);
+        add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", Role::Key);
         for binding in [Command::Open, Command::Filter, Command::Close].into_iter().filter_map(binding) {
-            let help = if binding.command == Command::Open { "look at this node" } else { binding.help };
+            let help = if binding.command == Command::Open { "open this node" } else { binding.help };
             add(&named(binding.keys), help, Role::Key);
         }
         return lines;
@@ -79,11 +79,11 @@ fn lines(model: &Model) -> Vec<Line> {
     }
     let views = VIEWS.iter().take(TABS).filter_map(|view| Some(format!("{} {}", view_key(view.id)?, view.name)));
     add("1 to 8", &views.collect::<Vec<_>>().join(", "), Role::Key);
-    add("↑  ↓  PgUp  PgDn", "move; g and G: to the first and the last line", Role::Key);
+    add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", Role::Key);
     for binding in here.into_iter().filter_map(binding) {
         add(&named(binding.keys), binding.help, Role::Key);
     }
-    add("K  J", "the event before, and the next one", Role::Key);
+    add("K  J", "previous and next event", Role::Key);
     lines
 }
 

@@ -44,7 +44,7 @@ pub(super) fn draw(browser: &Browser, theme: Theme, area: Rect, buffer: &mut Buf
     }
     let mut pen = Pen::at(buffer, area, what);
     if let Some(percent) = browser.time.busy() {
-        pen.write(&format!("on the way … {percent}%  Esc: stay"), theme.style(Role::Title));
+        pen.write(&format!("loading … {percent}%  Esc: cancel"), theme.style(Role::Title));
         return;
     }
     if area.height == 1 {
@@ -70,7 +70,7 @@ fn happened(browser: &Browser, theme: Theme, pen: &mut Pen<'_>) {
                 format!("{record}: pending until its transaction ends")
             }
             Some(record) => format!("{record}: it changes nothing"),
-            None => "as a snapshot holds it: what led to this is not in the log".to_owned(),
+            None => "state from a snapshot: the log has no earlier records".to_owned(),
         };
         pen.write(&words, theme.style(Role::Faint));
         return;

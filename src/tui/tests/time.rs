@@ -18,18 +18,18 @@ fn offset(model: &Model) -> i64 {
 #[test]
 fn keys_lead_to_other_moments() {
     let mut model = opened(DYNAMIC, (80, 24));
-    let end = Some("the log ends before that: this is its end");
+    let end = Some("the log ends before that; showing its end");
     for (text, expected, message) in [
         ("", 235, None),
-        ("J", 235, Some("nothing is later in the log")),
+        ("J", 235, Some("this is the end of the log")),
         // What says nothing is passed over.
         ("K", 234, None),
         ("K", 232, None),
         (":@100<Enter>", 100, None),
-        (":06:05:00<Enter>", 177, Some("the last change before that time; J goes on to the next")),
+        (":06:05:00<Enter>", 177, Some("the last change before that time; J moves to the next")),
         (":end<Enter>", 235, None),
         (":start<Enter>", 0, None),
-        ("K", 0, Some("no earlier state is in reach")),
+        ("K", 0, Some("no earlier state is available")),
         (":@2,000<Enter>", 235, end),
         (":2030-01-01<Enter>", 235, end),
         // what cannot be reached leaves all as it is
@@ -41,7 +41,7 @@ fn keys_lead_to_other_moments() {
                  2020-01-01T00:00:00Z",
             ),
         ),
-        (":-1m<Enter>", 0, Some("the log begins later than that: from its start")),
+        (":-1m<Enter>", 0, Some("the log begins after that; showing its start")),
         // A number that is no node is an offset.
         (":232<Enter>", 232, None),
     ] {
@@ -276,7 +276,7 @@ fn a_log_that_is_away_for_a_while_is_followed_on() {
     // Once is enough.
     assert_eq!(look(&mut model), "");
     std::fs::rename(&away, &path).unwrap();
-    assert_eq!(look(&mut model), "the log is back as it was, and followed");
+    assert_eq!(look(&mut model), "the log is back; following again");
     std::fs::write(&segment, whole).unwrap();
     look(&mut model);
     assert_eq!(offset(&model), 235);

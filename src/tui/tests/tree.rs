@@ -63,7 +63,7 @@ fn completes_as_far_as_it_is_clear() {
         ("im<Tab>", "image/", None),
         ("c<Tab>", "image/c", Some("clientQuotas  cluster  configs")),
         ("lu<Tab>", "image/cluster/", None),
-        ("x<Tab>", "image/cluster/x", Some("no name begins so")),
+        ("x<Tab>", "image/cluster/x", Some("no match")),
     ] {
         keys(&mut model, if line == "image/" { ":" } else { "" });
         keys(&mut model, typed);

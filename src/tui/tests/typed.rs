@@ -39,7 +39,7 @@ fn lines_lead_to_views_nodes_commands_and_out() {
 /// What is said is seen whole on every screen.
 #[test]
 fn nothing_that_is_said_is_cut() {
-    let said = "secrets stay masked: start with --reveal to be able to show them";
+    let said = "secrets stay masked: start with --reveal to show them";
     for size in [(40, 10), (60, 20), (120, 40)] {
         let mut model = opened(DYNAMIC, size);
         keys(&mut model, "S");
@@ -185,7 +185,7 @@ fn what_a_filter_did_not_find_is_told_by_its_kind() {
     let mut model = opened(DYNAMIC, (120, 40));
     for (text, hint) in [
         (":partitions<Enter>/leader = 99", "0 found"),
-        ("<Esc>/zzz", "no topic or broker has it; other columns take a test: leader = 3, 2 in isr"),
+        ("<Esc>/zzz", "no topic or broker matches; for other columns use a condition: leader = 3, 2 in isr"),
         ("<Esc>/leader = -1", "19 found"),
     ] {
         keys(&mut model, text);

@@ -183,7 +183,7 @@ impl DiffView {
         let node = world.tree().find(&told.path).into_iter().next();
         match node.filter(|_| !told.path.is_empty()) {
             Some(node) => Step::Visit(world.familiar(node)),
-            None => Step::Say(format!("{} is not in the state that is looked at", told.name)),
+            None => Step::Say(format!("{} does not exist at this point in time", told.name)),
         }
     }
 }
@@ -293,7 +293,7 @@ impl View for DiffView {
         }
         if self.len() == 0 && self.task.is_none() {
             let words = match (&self.against, &world.mark) {
-                (Against::Mark, None) => "nothing changed here; m sets a mark to compare other moments with",
+                (Against::Mark, None) => "nothing changed here; press m to mark a point in time to compare with",
                 _ if !self.filter.is_empty() => "none",
                 _ => "nothing differs",
             };

@@ -159,7 +159,7 @@ impl Answer for Effective {
                 for (id, setting) in self.of_each(tree, &key) {
                     facts.add(format!("broker {id}"), shown(&key, &setting));
                 }
-                let own = entry(name, "-".to_owned(), "each its own", None);
+                let own = entry(name, "-".to_owned(), "per broker", None);
                 entries.push((false, own.with_facts(&key, facts)));
                 continue;
             };
@@ -184,8 +184,8 @@ impl Answer for Effective {
             let facts = Fields::new().with("value", shown(&key, &setting)).with(
                 "set by",
                 match setting.source {
-                    ConfigSource::File => "the file of the broker",
-                    _ => "nobody: this is what Kafka takes then",
+                    ConfigSource::File => "the broker's server.properties",
+                    _ => "not set: Kafka's default applies",
                 },
             );
             let entry = entry(name, value, by, node);
@@ -243,7 +243,7 @@ mod tests {
         holds(&topic, "min.insync.replicas", "2", "itself");
         holds(&topic, "segment.bytes", "1073741824", "default");
         // Broker 1 sets its own.
-        holds(&topic, "retention.ms", "-", "each its own");
+        holds(&topic, "retention.ms", "-", "per broker");
         let broker = configs(dynamic, &Effective::Broker(1));
         holds(&broker, "log.retention.ms", "86400000", "itself");
         holds(&broker, "log.cleaner.threads", "2", "all brokers");

@@ -74,13 +74,13 @@ pub(super) const TABS: usize = 8;
 
 /// All views.
 pub(super) static VIEWS: &[Entry] = &[
-    entry(ViewId::Overview, "Overview", "how the cluster is, and what to do", |_| PageView::open(What::Overview)),
+    entry(ViewId::Overview, "Overview", "cluster health, and what to do", |_| PageView::open(What::Overview)),
     entry(ViewId::Topics, "Topics", "topics and their partitions", |world| TableView::open(&[Kind::Topic], world)),
     entry(ViewId::Brokers, "Brokers", "brokers and the partitions on them", |world| {
         TableView::open(&[Kind::Broker], world)
     }),
     entry(ViewId::Quorum, "Quorum", "controllers and voters", |world| ListingView::open(Quorum, world)),
-    entry(ViewId::Configs, "Configs", "dynamic configs; again: configuration files of brokers", |world| {
+    entry(ViewId::Configs, "Configs", "dynamic configs; again: static configs", |world| {
         TableView::open(&[Kind::Config, Kind::StaticConfig], world)
     }),
     entry(ViewId::Security, "Security", "ACLs; again: SCRAM users, quotas, delegation tokens", |world| {

@@ -101,7 +101,7 @@ impl View for OutputView {
             Command::Back | Command::Left => return Step::Back,
             Command::NextHit | Command::PreviousHit => match self.hit(command == Command::NextHit) {
                 Some(line) => self.top = line,
-                None => return Step::Say("no other line has it".to_owned()),
+                None => return Step::Say("no more matches".to_owned()),
             },
             _ => {
                 if let Some(by) = moved(command, height) {

@@ -97,7 +97,7 @@ impl View for PageView {
     fn count(&self, world: &World) -> Option<String> {
         let judged = world.judged.as_ref()?;
         (self.what == What::Problems && !judged.is_complete())
-            .then(|| "damage only; the rules of an audit are being checked".to_owned())
+            .then(|| "showing file damage only; the audit is still running".to_owned())
     }
 
     fn chosen(&self, _: &World) -> Option<Object> {

@@ -60,7 +60,7 @@ impl Answer for Quorum {
     }
 
     fn nothing(&self) -> &'static str {
-        "these files do not say who votes"
+        "these files do not list the voters"
     }
 
     fn command_line(&self) -> Vec<String> {

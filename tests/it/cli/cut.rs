@@ -57,8 +57,7 @@ fn it_is_told_what_happened() {
     let told = String::from_utf8_lossy(&ended.stderr);
     assert_eq!(
         told,
-        "kraftlens: an input was cut while it was being read\n\
-         hint: try again with --no-mmap, or on a copy\n"
+        "kraftlens: a file was truncated while it was being read\nhint: try again with --no-mmap, or on a copy\n"
     );
 }
 

@@ -96,7 +96,7 @@ fn risks_come_by_danger_with_a_reason_each() {
         kraftlens(&args)
     };
     let text = diff(&[]).out;
-    let parts = ["high risk", "medium risk", "low risk", "no risk that is known"];
+    let parts = ["high risk", "medium risk", "low risk", "no known risk"];
     let places: Vec<_> = parts.iter().map(|part| text.find(&format!("\n{part}\n"))).collect();
     assert!(places.iter().all(Option::is_some) && places.is_sorted(), "{places:?}");
     let first: Vec<_> = text.split("\n\n").nth(1).unwrap().lines().take(3).collect();
@@ -146,7 +146,7 @@ fn states_of_two_clusters_are_told_and_their_script_does_not_run() {
     assert!(at.is_some() && at < first, "{}", ran.out);
     let ran = kraftlens(["diff", &path, &path, "--from", "0", "--format", "commands"]);
     assert!(!ran.err.contains(words) && !ran.out.contains(guard));
-    assert!(ran.out.contains("before the first record of data"));
+    assert!(ran.out.contains("before the first data record"));
 }
 
 /// Facts of the 4.4.0 sample, as kafka-dump-log prints its records: `doomed` is created again at 140, partitions are added

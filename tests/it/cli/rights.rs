@@ -155,7 +155,7 @@ fn what_a_user_may_not_read_is_nothing_to_kafka() {
         assert!(all.contains("permission denied"), "{command:?}: {all}");
     }
     let info = joined(&bound(&["info", "--all", arg(&node)]).out);
-    for told in ["you may not read meta.properties", "quorum-state is not read"] {
+    for told in ["permission denied for meta.properties", "quorum-state is not read"] {
         assert!(info.contains(told), "{told}: {info}");
     }
 }

@@ -329,9 +329,9 @@ fn odd_encodings_are_remarked() {
         (tag(&[(1, leader), (0, isr)]), 1, "tagged field 0 after a greater one"),
         (vec![1, 20, 0, 0], 0, ""),
         // apiKey 20 in two bytes
-        (vec![1, 0x94, 0, 0, 0], 1, "a varint longer than its number needs"),
+        (vec![1, 0x94, 0, 0, 0], 1, "an overlong varint"),
         // the count of tagged fields in two bytes
-        (vec![1, 20, 0, 0x80, 0], 1, "a varint longer than its number needs"),
+        (vec![1, 20, 0, 0x80, 0], 1, "an overlong varint"),
     ] {
         let (mut folder, _) = usual();
         folder.data(1, &[partition.clone(), value.clone()]);

@@ -38,8 +38,8 @@ impl<'a> Names<'a> {
         }
         let names = self.names(&damaged);
         let words = match damaged.as_slice() {
-            [_] => format!("The {count} copies agree, but that of {names} is damaged."),
-            _ => format!("The {count} copies agree, but those of {names} are damaged."),
+            [_] => format!("The {count} copies agree, but the log of {names} is damaged."),
+            _ => format!("The {count} copies agree, but the logs of {names} are damaged."),
         };
         Some(Answer::new(Severity::Error, words).steps(self.refilled(&damaged)))
     }
@@ -72,7 +72,7 @@ impl<'a> Names<'a> {
                 Some((whole, end)) => answer.step(format!(
                     "replace {folders} with a copy of {whole} before any node starts: what came after offset {end} is lost"
                 )),
-                None => answer.step("look for a release that reads the record, and start no older copy beside these"),
+                None => answer.step("look for a release that reads the record, and do not start an older copy alongside these"),
             };
         }
         let kept = self.members().filter_map(|member| self.kept(member.copy)).max().unwrap_or_default();
@@ -82,7 +82,7 @@ impl<'a> Names<'a> {
             .step(format!("put that log in place of the *.log files in {folders} before any node starts"));
         match last.filter(|last| *last >= kept.0) {
             Some(last) => answer.why(format!(
-                "each node cuts its log at the damage when it starts, and offsets {kept} to {last} would be lost"
+                "each node truncates its log at the damage when it starts, and offsets {kept} to {last} would be lost"
             )),
             None => answer,
         }
@@ -93,7 +93,7 @@ impl<'a> Names<'a> {
         let logs = self.members().filter(|member| self.has_log(member.copy)).map(|member| self.folder(member.copy));
         let logs: Vec<String> = logs.map(|folder| format!("{folder}/*.log")).collect();
         format!(
-            "put their sound parts together: `cat {} > all.img`, then `kraftlens carve all.img --out whole/`",
+            "combine their intact parts: `cat {} > all.img`, then `kraftlens carve all.img --out whole/`",
             logs.join(" ")
         )
     }

@@ -109,10 +109,10 @@ fn of_broker(text: &str, kind: Kind) -> Option<String> {
 /// What may be typed over a table.
 pub(super) fn hint(kind: Kind) -> &'static str {
     match kind {
-        Kind::Partition => "orders, orders-3, a broker's id, offline, or a test: leader = 3",
-        Kind::Topic => "part of a name, or a test: partitions > 10",
-        Kind::Broker => "text in any column, or a test: fenced",
-        _ => "text in any column, or a test: some column = 3",
+        Kind::Partition => "orders, orders-3, a broker's id, offline, or a condition: leader = 3",
+        Kind::Topic => "part of a name, or a condition: partitions > 10",
+        Kind::Broker => "text in any column, or a condition: fenced",
+        _ => "text in any column, or a condition: some column = 3",
     }
 }
 

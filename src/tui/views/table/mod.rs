@@ -318,7 +318,7 @@ impl View for TableView {
             (Some(task), _) => format!("{}%", task.percent()),
             (None, false) => filter::hint(self.kind).to_owned(),
             (None, true) if self.len() == 0 && self.kind == Kind::Partition && self.typed.is_text() => {
-                "no topic or broker has it; other columns take a test: leader = 3, 2 in isr".to_owned()
+                "no topic or broker matches; for other columns use a condition: leader = 3, 2 in isr".to_owned()
             }
             (None, true) => format!("{} found", Thousands(self.len() as u64)),
         }

@@ -142,13 +142,13 @@ impl View for TreeView {
         let filter = escape(self.rows.filter()).into_owned();
         self.rows.set_filter("");
         self.rows.choose_index(self.anchor);
-        Step::Say(format!("no name of an open directory has {filter}; : finds it anywhere"))
+        Step::Say(format!("no expanded entry matches {filter}; press : to search everywhere"))
     }
 
     fn filter_hint(&self) -> String {
         match self.rows.hits() {
             Some(hits) => format!("{hits} found"),
-            None => "among the names of open directories".to_owned(),
+            None => "searches expanded entries".to_owned(),
         }
     }
 
