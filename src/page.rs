@@ -27,7 +27,7 @@ pub enum Tone {
 }
 
 impl Tone {
-    /// That of a problem; none for one that needs no action.
+    /// The tone of a problem; None for info.
     pub fn of(severity: Severity) -> Option<Self> {
         match severity {
             Severity::Error => Some(Self::Bad),
@@ -46,9 +46,9 @@ pub struct Page {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Block {
     Words(String, Option<Tone>),
-    /// What it is about, a sentence, and a name at the end of the line.
+    /// A severity, a sentence, and a code at the end of the line.
     Head(Row, &'static str),
-    /// Behind so many blanks.
+    /// An indent and its rows.
     Rows(usize, Vec<Row>),
     Table(Vec<Vec<String>>),
 }
@@ -67,7 +67,6 @@ pub struct Row {
 }
 
 impl Row {
-    /// A row without a color.
     pub fn new(label: impl Into<String>, words: impl Into<String>) -> Self {
         Self { label: label.into(), words: words.into(), ..Self::default() }
     }
@@ -144,13 +143,13 @@ impl Page {
     }
 }
 
-/// The columns of the label of a head, the blanks after it included.
+/// The width of the severity label, including padding.
 const HEAD: usize = 7;
 
 fn headed(row: &Row, name: &str, width: Option<usize>, lines: &mut Vec<Line>) {
     /// Further apart nobody sees that they belong together.
     const WIDEST: usize = 100;
-    /// The least for the words beside the name. Where there is less, the name comes below them.
+    /// The minimum width of the sentence. With less room, the code goes on its own line.
     const BESIDE: usize = 28;
     let whole = width.map(|width| width.min(WIDEST).saturating_sub(HEAD));
     let beside = whole.map(|whole| whole.saturating_sub(display_width(name)).saturating_sub(2));
@@ -195,7 +194,7 @@ fn laid_out(blanks: usize, rows: &[Row], width: Option<usize>, lines: &mut Vec<L
 fn aligned(rows: &[Vec<String>], lines: &mut Vec<Line>) {
     let rows: Vec<Vec<String>> =
         rows.iter().map(|row| row.iter().map(|cell| escape(cell).into_owned()).collect()).collect();
-    // The width of each column, and whether it holds amounts: these stand at its right.
+    // The width of each column, and whether it holds amounts: these are right-aligned.
     let mut columns: Vec<(usize, bool)> = Vec::new();
     for (n, row) in rows.iter().enumerate() {
         columns.resize(columns.len().max(row.len()), (0, true));
@@ -234,7 +233,7 @@ fn shortened(name: &str, most: usize) -> String {
     format!("{begin}…{end}")
 }
 
-/// Lines of at most this many columns, broken at blanks; a longer word stands alone.
+/// Wraps at spaces. A word longer than the width gets its own line.
 pub fn wrapped(text: &str, width: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let mut line = String::new();

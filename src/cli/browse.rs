@@ -6,7 +6,7 @@ use super::info;
 use super::outcome::Answer;
 use std::path::PathBuf;
 
-/// Runs the browser, or `info` where there is no screen to take.
+/// Runs the browser, or `info` if there is no terminal.
 #[cfg(feature = "tui")]
 pub(super) fn run(path: PathBuf, common: &Common, console: &mut Console<'_>) -> Answer {
     use super::outcome::{Failure, Outcome};
@@ -32,7 +32,7 @@ pub(super) fn run(path: PathBuf, common: &Common, console: &mut Console<'_>) -> 
         tui::Opening { load: Arc::new(load), commands: Arc::new(shell::Inside::new(path.to_owned(), common.apart())) }
     };
     match tui::run(&path, &open, options) {
-        // What is wrong was on the screen.
+        // The browser has already shown the problems.
         Ok(left) => {
             for text in left.copied {
                 writeln!(console.out, "{text}")?;

@@ -1,4 +1,4 @@
-//! `cat`: what is known of single nodes.
+//! `cat`: the fields of tree entries.
 
 use super::common::{At, Common};
 use super::console::{Console, Tone};
@@ -12,8 +12,8 @@ use std::path::PathBuf;
 
 /// Show entries of the tree, and the record that last changed them
 ///
-/// The wildcards ? * and {a,b} stand for parts of a name; quote them from your shell. A name in double quotes is taken as
-/// it is, with \" \\ and \n in it.
+/// Paths may contain the wildcards ? * and {a,b}; quote them for your shell. A name in double quotes is literal, with
+/// the escapes \" \\ and \n.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -21,10 +21,10 @@ Examples:
   kraftlens cat /var/lib/kafka '/image/topics/byName/orders/*'
   kraftlens cat /var/lib/kafka '/image/cluster/brokers/*' -o jsonl")]
 pub(crate) struct CatArgs {
-    /// What to read: a directory, file or archive, or - for stdin
+    /// Directory, file or archive to read, or - for stdin
     path: PathBuf,
 
-    /// Objects as topic:orders, or paths as /image/topics/byName/orders
+    /// An object (topic:orders) or a path (/image/topics/byName/orders)
     #[arg(required = true, value_name = "ENTRY")]
     nodes: Vec<String>,
 
@@ -47,7 +47,7 @@ pub(crate) fn run(args: &CatArgs, common: &Common, console: &mut Console<'_>) ->
     nodes::answer(&args.path, common, |here| show(args, here, console))
 }
 
-/// Answers from a tree; true when part of it could not be answered, as was said on stderr already.
+/// Returns true if part of the request failed; the error is already on stderr.
 pub(crate) fn show(args: &CatArgs, here: Here<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     let tree = here.tree;
     let derived = Derived::of(tree.state());
@@ -108,7 +108,7 @@ pub(crate) fn show(args: &CatArgs, here: Here<'_>, console: &mut Console<'_>) ->
     Ok(failed)
 }
 
-/// A directory that only holds others, and has nothing to say of its own.
+/// A directory without fields of its own.
 fn is_plain_directory(node: &Node) -> bool {
     let tells = matches!(node, Node::Topic(..) | Node::Resource(_) | Node::Entity(_) | Node::BrokerStaticConfigs(_));
     node.is_directory() && !tells

@@ -21,10 +21,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 /// The flag of commands that show one state.
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(crate) struct At {
-    /// Show the state after the record at this offset, or at this time
+    /// Show the state at this offset or time, or at last-healthy
     ///
-    /// A time is RFC 3339, as 2026-01-01T14:00:00Z, or only its date. One without a zone is UTC. `yesterday 14:00`,
-    /// `14:00` and `-2h` count from the last record of the log. `last-healthy` is when nothing was wrong.
+    /// A time is RFC 3339 (2026-01-01T14:00:00Z) or a date, and UTC by default. `yesterday 14:00`, `14:00` and `-2h`
+    /// are relative to the last record.
     #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true)]
     pub(crate) at: Option<When>,
 }
@@ -33,7 +33,7 @@ pub(crate) struct At {
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Options of all commands")]
 pub(crate) struct Common {
-    /// Show secrets: passwords, SCRAM keys and the like are [redacted] without it
+    /// Show passwords, SCRAM keys and other secrets instead of [redacted]
     #[arg(long, global = true)]
     pub(crate) reveal: bool,
 
@@ -45,10 +45,10 @@ pub(crate) struct Common {
     #[arg(long, global = true, conflicts_with = "as_kafka")]
     pub(crate) untrusted: bool,
 
-    /// Show the state that a start of Kafka would leave
+    /// Show the state that Kafka would have after a restart
     ///
-    /// Kafka cuts the log at its first bad batch, deletes all later segments, and loads the newest snapshot, finished
-    /// or not.
+    /// Kafka truncates the log at its first bad batch, deletes all later segments, and loads the newest snapshot,
+    /// finished or not.
     #[arg(long, global = true)]
     pub(crate) as_kafka: bool,
 
@@ -58,15 +58,15 @@ pub(crate) struct Common {
     #[arg(long, global = true, value_name = "PATH", value_hint = clap::ValueHint::AnyPath)]
     pub(crate) schema: Option<PathBuf>,
 
-    /// Read records of unknown versions by the newest known layout, if that takes every byte
+    /// Decode unknown record versions with the newest known layout, if it fits exactly
     #[arg(long, global = true)]
     pub(crate) assume_compatible: bool,
 
-    /// Read files instead of mapping them: slower, but safe when they may be cut meanwhile
+    /// Do not memory-map files: slower, but safe if they are truncated while being read
     #[arg(long, global = true)]
     pub(crate) no_mmap: bool,
 
-    /// Limit for one decompressed batch; a larger one is a problem
+    /// Size limit for one decompressed batch
     #[arg(long, global = true, value_name = "SIZE", default_value = "32M", value_parser = size)]
     pub(crate) max_batch: u64,
 
@@ -74,15 +74,15 @@ pub(crate) struct Common {
     #[arg(long, global = true, value_name = "WHEN", default_value = "auto")]
     pub(crate) color: ColorWhen,
 
-    /// Print long answers at once; without it they go through $PAGER on a terminal
+    /// Do not send long output through $PAGER
     #[arg(long, global = true)]
     pub(crate) no_pager: bool,
 
-    /// The moment that is shown; the last one without it.
+    /// The resolved `--at`; None for the end of the log.
     #[arg(skip)]
     pub(crate) at: Option<Moment>,
 
-    /// What `schema` leads to.
+    /// The schemas loaded from `--schema`.
     #[arg(skip)]
     schemas: Option<Arc<Schemas>>,
 
@@ -90,22 +90,22 @@ pub(crate) struct Common {
     #[arg(skip)]
     archives: Archives,
 
-    /// What the states that were read lack.
+    /// Warnings about incomplete states.
     #[arg(skip)]
     pub(crate) warnings: Warnings,
 
-    /// The copies that are read of several, by the paths that led to them.
+    /// The copy chosen for each path that has several.
     #[arg(skip)]
     chosen: Chosen,
 
-    /// What is to be said on stderr about how the inputs were read, and whether it was.
+    /// Notes for stderr, and whether each has been printed.
     #[arg(skip)]
     notes: Arc<Mutex<Vec<(String, bool)>>>,
 }
 
 type Chosen = Arc<Mutex<BTreeMap<PathBuf, PathBuf>>>;
 
-/// The files that are skipped on one line.
+/// The skipped files, in one line.
 fn skipped_words(skipped: &[Skipped]) -> Option<String> {
     const NAMED: usize = 5;
     let name = |skipped: &Skipped| {
@@ -130,7 +130,6 @@ pub(crate) enum ColorWhen {
 }
 
 impl Common {
-    /// How inputs are opened.
     pub(crate) fn options(&self) -> Options {
         let usual = Options::default();
         Options {
@@ -159,7 +158,7 @@ impl Common {
         }
     }
 
-    /// Reads the schemas that are given. Everything else waits for it.
+    /// Loads `--schema`. Must be called before any log is opened.
     pub(crate) fn load(&mut self) -> Result<()> {
         let Some(path) = &self.schema else {
             return Ok(());
@@ -172,7 +171,6 @@ impl Common {
         Ok(())
     }
 
-    /// The schemas that records are read by.
     pub(crate) fn schemas(&self) -> &Schemas {
         self.schemas.as_deref().unwrap_or(Schemas::builtin())
     }
@@ -182,7 +180,7 @@ impl Common {
         self.open_from(path, Base::Newest)
     }
 
-    /// Opens a log from the base that is wanted. Of several copies that agree the newest sound one is read.
+    /// Opens a log. If the path has several copies that agree, opens the newest intact one.
     pub(crate) fn open_from(&self, path: &Path, base: Base) -> Result<Arc<Log>> {
         match self.open_only(path, base) {
             Err(error) if matches!(error.kind(), ErrorKind::SeveralMetadata { .. }) => {
@@ -192,11 +190,11 @@ impl Common {
         }
     }
 
-    /// The path of the copy that is read, where a path leads to several.
+    /// Resolves a path with several copies to the chosen one.
     pub(crate) fn one(&self, path: &Path) -> Result<PathBuf> {
         match metadata_folders(path, &self.options()) {
             Ok(found) if found.folders.len() > 1 => self.chosen(path),
-            // Whoever opens it hears what is wrong.
+            // Any error is reported when the path is opened.
             _ => Ok(path.to_owned()),
         }
     }
@@ -213,7 +211,7 @@ impl Common {
         Ok(chosen)
     }
 
-    /// Opens the only log that a path leads to.
+    /// Opens a log; fails if the path has several.
     pub(crate) fn open_only(&self, path: &Path, base: Base) -> Result<Arc<Log>> {
         let options = Options { base, ..self.options() };
         let log = Log::open(path, &options)?;
@@ -225,8 +223,7 @@ impl Common {
         Ok(Arc::new(log))
     }
 
-    /// An offset that no record here has yet is a slip, or another cluster's. A time after the last record is
-    /// not: the state was the same.
+    /// An offset past the end is a mistake. A time past the end is fine: the state was still the same.
     fn check_reached(&self, log: &Log) -> Result<()> {
         let end = log.end().filter(|_| !log.segments().is_empty());
         match (self.at, end) {
@@ -238,8 +235,7 @@ impl Common {
         }
     }
 
-    /// What is wrong with the bytes of the newest snapshot, where this log rests on an earlier one, or on
-    /// none, and did not look at it.
+    /// Damage in the newest snapshot, if this log was opened from an earlier one.
     pub(crate) fn damage_of_newest(&self, log: &Log) -> Result<Problems> {
         if !log.has_other_checkpoints() {
             return Ok(Problems::default());
@@ -247,7 +243,7 @@ impl Common {
         Ok(self.open(log.path())?.problems().clone())
     }
 
-    /// Has something said on stderr, once.
+    /// Queues a note for stderr, unless it is a duplicate.
     pub(crate) fn note(&self, words: String) {
         let mut notes = self.notes.lock().unwrap_or_else(PoisonError::into_inner);
         if notes.iter().all(|(said, _)| *said != words) {
@@ -255,7 +251,7 @@ impl Common {
         }
     }
 
-    /// What is still to be said on stderr.
+    /// Takes the notes that have not been printed.
     pub(crate) fn unsaid(&self) -> Vec<String> {
         let mut notes = self.notes.lock().unwrap_or_else(PoisonError::into_inner);
         let unsaid = notes.iter_mut().filter(|(_, said)| !said);
@@ -267,7 +263,7 @@ impl Common {
             .collect()
     }
 
-    /// These flags, and those of one line of a prompt.
+    /// Merges in the flags of a shell command.
     pub(crate) fn with(&self, line: &Self) -> Self {
         let mut both = self.clone();
         both.reveal |= line.reveal;
@@ -290,11 +286,11 @@ impl Common {
         Self { at, reveal: secrets == Secrets::Revealed, ..self.clone() }
     }
 
-    /// A command that asks about the same state, to be pasted.
+    /// A ready-to-paste command about the same state.
     pub(crate) fn hint(&self, words: &[&str]) -> String {
         let mut words: Vec<String> = words.iter().map(|word| (*word).to_owned()).collect();
         let mut flags = self.flags_behind(&words);
-        // In what came through a pipe.
+        // A path inside an archive on stdin starts with a hyphen.
         let is_option = words.iter().any(|word| word.starts_with("-/"));
         let place = if is_option { 1 } else { words.len() }.min(words.len());
         flags.extend(is_option.then(|| "--".to_owned()));
@@ -303,8 +299,7 @@ impl Common {
         std::iter::once("kraftlens".to_owned()).chain(words).collect::<Vec<_>>().join(" ")
     }
 
-    /// Those of these flags that change an answer, as another run needs them behind the words of a command
-    /// that say none of it themselves.
+    /// The flags that another command needs to see the same state, unless `words` has them already.
     pub(crate) fn flags_behind(&self, words: &[String]) -> Vec<String> {
         let says = |flag: &str| {
             let mut words = words.iter().filter_map(|word| word.strip_prefix(flag));
@@ -351,20 +346,18 @@ impl Common {
         self.at == other.at && self.trust() == other.trust() && self.assume_compatible == other.assume_compatible
     }
 
-    /// The same flags, for what says everything itself.
+    /// The same flags with their own notes and warnings.
     #[cfg(feature = "tui")]
     pub(crate) fn apart(&self) -> Self {
         Self { notes: Arc::default(), warnings: Warnings::default(), ..self.clone() }
     }
 
-    /// Reads all of one state.
     pub(crate) fn read(&self, path: &Path) -> Result<State> {
         let state = State::read(self.open(path)?);
         self.warnings.add(&state);
         Ok(state)
     }
 
-    /// Whether secrets are shown.
     pub(crate) fn secrets(&self) -> Secrets {
         if self.reveal { Secrets::Revealed } else { Secrets::Masked }
     }

@@ -18,15 +18,15 @@ use std::path::PathBuf;
 
 /// Show whether copies of a log agree, and which one to keep
 ///
-/// The copies are those of several nodes, or backups. Nothing on disk says which records were committed, so give the copies
-/// of all voters. The exit status is 1 when two copies differ; one that only ends earlier does not.
+/// Give the metadata of several nodes, or backups. Include all voters, because the files do not record what was
+/// committed. Exits with 1 if copies diverge; a copy that only lags is fine.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kraftlens compare node1/__cluster_metadata-0 node2/__cluster_metadata-0
   kraftlens compare copies-of-all-nodes/")]
 pub(crate) struct CompareArgs {
-    /// What to read: directories, files or archives, with one copy or several
+    /// Directories, files or archives with one or more copies
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
 
@@ -35,7 +35,6 @@ pub(crate) struct CompareArgs {
     format: CompareFormat,
 }
 
-/// The formats of `compare`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum CompareFormat {
     /// Readable text; the layout may change
@@ -54,22 +53,22 @@ struct Document<'a> {
     clusters: &'a [ClusterReport],
     namesakes: &'a [Namesakes],
     same_directory: &'a [[usize; 2]],
-    /// Snapshots of one name that hold different states.
+    /// Snapshots with the same name that hold different states.
     snapshots: &'a [SnapshotsReport],
-    /// Copies that are not among them.
+    /// Copies that could not be read.
     unread: &'a [Unread],
 }
 
 pub(crate) fn run(args: &CompareArgs, common: &Common, console: &mut Console<'_>) -> Answer {
     let mut outcome = Outcome::default();
     let (mut unread, mut not_searched) = (Vec::new(), Vec::new());
-    // By where they are: a path that is given twice, or as a link, is one copy, and the order says nothing.
+    // Keyed by canonical path, so duplicates and links count once and argument order does not matter.
     let mut found: BTreeMap<PathBuf, (String, State)> = BTreeMap::new();
     for path in &args.paths {
         let closed = copies::each(path, common, &mut |path, log| match log {
             Ok(log) => {
                 let folder = log.folder().unwrap_or(path).to_owned();
-                // Members of an archive have no other name than their own.
+                // Archive members have no canonical path.
                 let real = folder.canonicalize().unwrap_or(folder);
                 if let Entry::Vacant(place) = found.entry(real) {
                     let state = State::read(log);
@@ -88,7 +87,7 @@ pub(crate) fn run(args: &CompareArgs, common: &Common, console: &mut Console<'_>
     for error in &unread {
         complain(error, console.err);
     }
-    // That no two copies differ is not known while there may be others.
+    // An unread copy might differ.
     outcome.failed = !unread.is_empty() || !not_searched.is_empty();
     let unread: Vec<Unread> = unread.iter().map(Unread::of).chain(not_searched).collect();
     if found.len() < 2 {

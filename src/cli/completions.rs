@@ -1,4 +1,4 @@
-//! `completions`: what a shell offers behind the words of a command line, from the engine of our own prompt.
+//! `completions`: shell completion, using the engine of our own prompt.
 
 use super::common::Common;
 use super::console::Console;
@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 /// Print completions for bash, zsh or fish
 ///
-/// They know commands, options, kinds, and the entries of the tree in a PATH.
+/// Completes commands, options, kinds, and the tree entries of a PATH.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Put one of these lines into ~/.bashrc, ~/.zshrc (below compinit) or
@@ -71,10 +71,10 @@ pub(super) fn run(args: &CompletionsArgs, console: &mut Console<'_>) -> Answer {
     Ok(Outcome::default())
 }
 
-/// Print what the last of these words may be
+/// Print completions for the last word
 #[derive(Debug, Args)]
 pub(crate) struct CompleteArgs {
-    /// What was typed behind the name of the program
+    /// The arguments typed so far
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     words: Vec<String>,
 }
@@ -90,7 +90,7 @@ pub(super) fn complete(args: &CompleteArgs, common: &Common, console: &mut Conso
     Ok(Outcome::default())
 }
 
-/// Nothing where a file of the system is wanted: the shell knows these.
+/// Empty for file arguments, which the shell completes itself.
 fn candidates(before: &[String], last: &str, common: &Common) -> Candidates {
     let program = super::command();
     let Some(name) = before.first() else {
@@ -115,7 +115,7 @@ fn candidates(before: &[String], last: &str, common: &Common) -> Candidates {
 /// Write the manual pages and shell completions, for packages
 #[derive(Debug, Args)]
 pub(crate) struct PagesArgs {
-    /// The directory that they go to, which must exist
+    /// Existing output directory
     #[arg(value_name = "DIR", value_hint = clap::ValueHint::DirPath)]
     directory: PathBuf,
 }

@@ -1,4 +1,4 @@
-//! Where a command writes: results to one stream, words about the run to the other.
+//! Output streams: results go to one, diagnostics to the other.
 
 use super::common::ColorWhen;
 use crate::page::Page;
@@ -6,7 +6,7 @@ pub(crate) use crate::page::Tone;
 use crate::record_text::Stress;
 use std::io::{self, Write};
 
-/// The two streams, and what the first may carry.
+/// The two streams, and the capabilities of the first.
 pub(crate) struct Console<'a> {
     /// Results. Buffered; flushed at the end.
     pub(crate) out: &'a mut dyn Write,
@@ -14,9 +14,8 @@ pub(crate) struct Console<'a> {
     pub(crate) err: &'a mut dyn Write,
     /// Whether a terminal shows the results: Kafka's raw texts are escaped there.
     pub(crate) terminal: bool,
-    /// Colors of the results.
     pub(crate) paint: Paint,
-    /// The width that plain names may share a line in; none for one name a line.
+    /// Width for multi-column listings; None for one name per line.
     pub(crate) columns: Option<usize>,
 }
 
@@ -53,7 +52,6 @@ impl<'a> Console<'a> {
     }
 }
 
-/// Colors text, or does not.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Paint {
     on: bool,
@@ -76,7 +74,6 @@ impl Paint {
         Self { on: false }
     }
 
-    /// Whether colors are used.
     pub(crate) fn is_on(self) -> bool {
         self.on
     }

@@ -1,5 +1,4 @@
-//! The copies of the metadata below a path: all of them for commands that judge a cluster, and one for those that read a
-//! state.
+//! Finds the metadata copies below a path, and picks one for commands that need a single state.
 
 use super::common::Common;
 use crate::audit::Effort;
@@ -14,8 +13,8 @@ use std::sync::Arc;
 /// How many copies are read: more than the nodes of any cluster.
 const MOST: usize = 1000;
 
-/// Opens every copy below a path, one after the other, so that only what `take` keeps of each stays in memory. Gives the
-/// directories that may not be searched.
+/// Opens every copy below a path, one after the other, so that only what `take` keeps of each stays in memory. Returns
+/// the directories that could not be searched.
 pub(crate) fn each(
     path: &Path,
     common: &Common,
@@ -53,7 +52,7 @@ pub(crate) fn each(
     Ok(closed)
 }
 
-/// The copy to read of several: the newest sound one, where all are of one cluster and agree.
+/// Picks the newest intact copy, provided that all belong to one cluster and agree.
 pub(super) fn choose(path: &Path, common: &Common) -> Result<PathBuf> {
     let common = &common.as_of(None);
     let (mut paths, mut states, mut unread) = (Vec::new(), Vec::new(), Vec::new());
@@ -81,7 +80,7 @@ pub(super) fn choose(path: &Path, common: &Common) -> Result<PathBuf> {
     Ok(chosen)
 }
 
-/// Why none is read, with what sets the copies apart.
+/// The error for copies that cannot be chosen between.
 fn undecided(path: &Path, compared: &Comparison) -> Error {
     let why = match (compared.clusters.len(), compared.clusters.first()) {
         (1, Some(cluster)) => cluster.answer.headline.trim_end_matches('.').to_owned(),

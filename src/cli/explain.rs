@@ -13,7 +13,7 @@ use std::borrow::Cow;
 
 /// Explain a problem: what it means and what to do
 ///
-/// Commands show the code of a problem beside it. Without CODE all problems are listed.
+/// `audit` and `verify` print a code next to each problem. Without CODE, all codes are listed.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -28,7 +28,6 @@ pub(crate) struct ExplainArgs {
     format: ExplainFormat,
 }
 
-/// The formats of `explain`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum ExplainFormat {
     Text,
@@ -46,7 +45,7 @@ struct Explained {
     /// How Kafka behaves; null where the meaning says it.
     behaviour: Option<&'static str>,
     advice: Cow<'static, str>,
-    /// Where Kafka defines it; null for what reading the files finds.
+    /// Where Kafka defines it; null for file problems.
     kafka: Option<&'static str>,
 }
 
@@ -126,7 +125,7 @@ pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> Answer {
     Ok(Outcome::default())
 }
 
-/// Refuses what is no code of a problem.
+/// Rejects an unknown problem code.
 pub(crate) fn check(code: &str) -> Result<(), Failure> {
     let rules = RULES.iter().map(|rule| rule.code.id);
     let all: Vec<&str> = rules.chain(Code::ALL.iter().map(|code| code.as_str())).collect();

@@ -1,23 +1,23 @@
-//! Which problems make an exit status of 1, for the commands whose answer is problems.
+//! `--fail-on`: which problems cause exit status 1.
 
 use crate::problem::{Problems, Severity};
 use clap::ValueEnum;
 
-/// The least weight that counts.
+/// The least severity that counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum FailOn {
     /// Errors alone
     Error,
     /// Warnings and errors
     Warning,
-    /// Any problem, remarks too
+    /// Any problem, including info
     Info,
     /// None
     Never,
 }
 
 impl FailOn {
-    /// Whether a problem of this weight counts.
+    /// Whether a problem of this severity counts.
     pub(crate) fn counts(self, severity: Severity) -> bool {
         let least = match self {
             Self::Error => Severity::Error,

@@ -13,17 +13,17 @@ use std::path::PathBuf;
 
 /// Print the paths of entries and of everything below them
 ///
-/// One path a line. Names with a slash or unusual characters are quoted, so that each path can be given to `cat` as it is.
+/// Prints one path per line. Unusual names are quoted, so that every path can be passed to `cat`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kraftlens find /var/lib/kafka '/image/topics/byName/*orders*'
   kraftlens find /var/lib/kafka /image/configs | grep min.insync")]
 pub(crate) struct FindArgs {
-    /// What to read: a directory, file or archive, or - for stdin
+    /// Directory, file or archive to read, or - for stdin
     path: PathBuf,
 
-    /// Where to begin: a path or an object; without one at the root
+    /// Path or object to start at [default: /]
     #[arg(value_name = "ENTRY", default_value = ".", hide_default_value = true)]
     nodes: Vec<String>,
 
@@ -46,7 +46,7 @@ pub(crate) fn run(args: &FindArgs, common: &Common, console: &mut Console<'_>) -
     nodes::answer(&args.path, common, |here| show(args, here, console))
 }
 
-/// Answers from a tree; true when part of it could not be answered, as was said on stderr already.
+/// Returns true if part of the request failed; the error is already on stderr.
 pub(crate) fn show(args: &FindArgs, here: Here<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     let tree = here.tree;
     let (found, failed) = here.resolve(&args.nodes, console);

@@ -1,4 +1,4 @@
-//! `--follow`: looks at a log again and again, until the user or whoever reads has had enough.
+//! `--follow`: polls a log until the user interrupts or stdout is closed.
 
 use super::common::Common;
 use super::outcome::{Failure, usage};
@@ -10,7 +10,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// A log that is followed.
 pub(crate) struct Following {
     pub(crate) followed: Followed,
     /// Whether the user has asked to end.
@@ -31,7 +30,7 @@ impl Following {
         Ok(Self { followed, ended })
     }
 
-    /// Waits for what comes next; nothing when it is time to end.
+    /// Waits for new records; None when it is time to stop.
     pub(crate) fn next(&mut self) -> Result<Option<News>, Failure> {
         loop {
             if self.ended.load(Ordering::Relaxed) {
@@ -45,14 +44,14 @@ impl Following {
         }
     }
 
-    /// Whether the log has come to an offset, so that nothing more can be before it or at it.
+    /// Whether the log has reached this offset.
     pub(crate) fn is_past(&self, offset: Option<Offset>) -> bool {
         let end = self.followed.log().log_end();
         offset.is_some_and(|offset| end.is_some_and(|end| end > offset))
     }
 }
 
-/// What to say of a log that is not the one it was.
+/// Describes a truncated or replaced log.
 pub(crate) fn cut_words(parted: &Diverged) -> String {
     let at = parted.at;
     match parted.begins {
@@ -65,7 +64,7 @@ pub(crate) fn cut_words(parted: &Diverged) -> String {
     }
 }
 
-/// Ctrl-C and a polite kill end the loop; a second one ends the process, whatever it does.
+/// SIGINT or SIGTERM ends the loop; a second one ends the process.
 fn listen(ended: &Arc<AtomicBool>) -> std::io::Result<()> {
     use signal_hook::consts::{SIGINT, SIGTERM};
     use signal_hook::flag;
@@ -77,13 +76,13 @@ fn listen(ended: &Arc<AtomicBool>) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Waits so long, or until a signal comes; false when nobody reads stdout any more, as after `| head`:
-/// nothing may be written for hours, so that writing would not tell.
+/// Sleeps until the timeout or a signal. Returns false if stdout was closed, as by `| head`: the next write, which
+/// would reveal that, may be hours away.
 #[cfg(unix)]
 fn is_read_for(pause: Duration) -> bool {
     use rustix::event::{PollFd, PollFlags, Timespec, poll};
     let stdout = std::io::stdout();
-    // Errors and a hang-up are told unasked.
+    // poll reports errors and hang-ups without being asked.
     let mut watched = [PollFd::new(&stdout, PollFlags::empty())];
     let Ok(pause) = Timespec::try_from(pause) else {
         return false;

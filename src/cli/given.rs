@@ -1,4 +1,4 @@
-//! Flags that tell what the log of a cluster does not hold.
+//! Flags for facts that are not in the metadata log.
 
 use crate::error::{Error, Result};
 use crate::kafka::codes::ConfigResourceType;
@@ -8,10 +8,9 @@ use crate::preflight::VoterSource;
 use clap::Args;
 use std::path::{Path, PathBuf};
 
-/// What a node's own files know.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct GivenArgs {
-    /// The server.properties of a node, for what the log does not hold
+    /// A node's server.properties, for settings that are not in the log
     #[arg(long, value_name = "FILE")]
     pub(crate) server_properties: Option<PathBuf>,
 
@@ -20,7 +19,6 @@ pub(crate) struct GivenArgs {
     pub(crate) voters: Option<Voters>,
 }
 
-/// The ids of a list of voters.
 #[derive(Clone, Debug)]
 pub(crate) struct Voters(Vec<i32>);
 
@@ -34,8 +32,7 @@ fn voters(text: &str) -> std::result::Result<Voters, String> {
     }
 }
 
-/// Reads a `server.properties`. Nearly every text file can be read as one; that of a node has configs of
-/// Kafka's.
+/// Reads a `server.properties`. Nearly every text file parses as one, so it must contain a Kafka config.
 pub(crate) fn server_properties(path: &Path) -> Result<ServerProperties> {
     let properties = ServerProperties::read(path)?;
     let is_kafkas = |key| definition(ConfigResourceType::BROKER, key).is_some();
@@ -53,7 +50,7 @@ impl GivenArgs {
         self.server_properties.as_deref().map(server_properties).transpose()
     }
 
-    /// The static voters, when a flag tells them.
+    /// The static voters, if a flag gives them.
     pub(crate) fn static_voters(&self) -> Result<Option<(Vec<i32>, VoterSource)>> {
         let properties = self.properties()?;
         if let Some(Voters(ids)) = &self.voters {

@@ -13,16 +13,16 @@ use serde::Serialize;
 use std::borrow::Cow;
 use std::path::PathBuf;
 
-/// Show how fast the log grows, and by what
+/// Show how fast the log grows, and why
 ///
-/// Also shown are times without an active controller, elections, snapshots, and nodes that register again and again.
+/// Also shows periods without an active controller, elections, snapshots, and nodes that keep re-registering.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kraftlens growth /var/lib/kafka
   kraftlens growth /var/lib/kafka -o json")]
 pub(crate) struct GrowthArgs {
-    /// What to read: a directory, file or archive, or - for stdin
+    /// Directory, file or archive to read, or - for stdin
     #[arg(default_value = ".", hide_default_value = true)]
     path: PathBuf,
 
@@ -31,7 +31,6 @@ pub(crate) struct GrowthArgs {
     format: GrowthFormat,
 }
 
-/// The formats of `growth`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum GrowthFormat {
     Text,
@@ -148,7 +147,7 @@ fn flaps(node: &FlappingReport) -> Vec<Row> {
 /// Eighths of a column, from none to all.
 const LEVELS: [char; 9] = [' ', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 
-/// Which of so many levels a part of the greatest one has: none only for nothing.
+/// Scales a value to a level; only zero gets level 0.
 fn level(part: u64, greatest: u64, levels: usize) -> usize {
     let scaled = u128::from(part).saturating_mul(levels as u128);
     let level = scaled.div_ceil(greatest.max(1).into());

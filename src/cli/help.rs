@@ -62,7 +62,7 @@ say \"equal\" or \"yes\" also gives 2 when such data may hide the opposite.
 Results go to standard output. Why the status is not 0 is on standard error.
 ";
 
-/// Examples stand before the options.
+/// Examples come before the options.
 const COMMAND: &str = "{about-with-newline}\n{usage-heading} {usage}{after-help}\n\n{all-args}\n
 Options of all commands: kraftlens help options\n";
 
@@ -101,7 +101,7 @@ pub(super) fn of(all: &Command, name: &str, is_long: bool) -> Option<String> {
     let command = all.find_subcommand(name)?;
     let about = command.get_long_about().filter(|_| is_long).or(command.get_about()).cloned();
     let mut page = command.clone().about(about.unwrap_or_default()).help_template(COMMAND);
-    // The long form of clap gives each option a paragraph, and the page then more than a screen.
+    // clap's long form gives each option a paragraph, which does not fit a screen.
     let page = page.render_help().to_string();
     Some(if is_long { page.replace(" (see more with '--help')", "") } else { page })
 }
@@ -112,7 +112,7 @@ fn options() -> String {
     page.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
 }
 
-/// All pages, each behind the words that show it.
+/// All help pages, each with the command that prints it.
 pub fn pages() -> Vec<(String, String)> {
     let all = super::command();
     let mut pages = vec![("kraftlens --help".to_owned(), program())];
@@ -149,7 +149,7 @@ mod tests {
             for line in page.lines() {
                 assert!(line.chars().count() <= 80, "{line}");
                 let Some(example) = line.strip_prefix("  kraftlens ") else { continue };
-                // What a shell does with the answer is not ours.
+                // Ignore pipes and redirections.
                 let example = example.split(['|', '>', '#']).next().unwrap().replace("yesterday", "2026-01-01");
                 let words = shlex::split(&example).unwrap();
                 let read =

@@ -1,4 +1,4 @@
-//! What is said before an answer from a state that lacks records of a newer Kafka.
+//! The warning that precedes any answer from a state with unknown records.
 
 use crate::image::State;
 pub(crate) use crate::overview::Incomplete;
@@ -6,7 +6,7 @@ use crate::text::Escaped;
 use std::io::{self, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// What is to be said of the states that were read, and how much of it was.
+/// The warnings collected so far, and how many have been printed.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Warnings(Arc<Mutex<(Vec<String>, usize)>>);
 
@@ -28,7 +28,7 @@ impl Warnings {
         !self.0.lock().unwrap_or_else(PoisonError::into_inner).0.is_empty()
     }
 
-    /// What was not said yet.
+    /// Takes the warnings that have not been printed.
     pub(crate) fn take(&self) -> Vec<String> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let count = all.0.len();
@@ -37,7 +37,7 @@ impl Warnings {
     }
 }
 
-/// Output for people: warnings stand before its first line.
+/// A writer that prints the warnings before the first line of output.
 pub(crate) struct Headed<'a> {
     pub(crate) out: &'a mut dyn Write,
     pub(crate) warnings: Warnings,
@@ -45,7 +45,7 @@ pub(crate) struct Headed<'a> {
 }
 
 impl Headed<'_> {
-    /// Writes the warnings that are still to be said, when nothing was written before them.
+    /// Prints the pending warnings, unless output has already begun.
     pub(crate) fn begin(&mut self) -> io::Result<()> {
         if !std::mem::replace(&mut self.begun, true) {
             for line in self.warnings.take() {

@@ -20,10 +20,10 @@ use clap::{Args, ValueEnum};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Show how the cluster is, and what to do if something is wrong
+/// Summarize the cluster's health, and what to do about it
 ///
-/// The first line is the answer. Then come the reason, what to do, and whose copy this is. In a directory with several
-/// nodes all copies are read, and those of one cluster are shown together.
+/// Prints the state of the cluster, the cause of any trouble and the fix, in at most 15 lines. If PATH contains several
+/// nodes, all of them are read and compared.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -31,7 +31,7 @@ Examples:
   kraftlens info backup.tar.gz --all
   kubectl exec kafka-0 -- tar c -C /var/lib/kafka . | kraftlens info -")]
 pub(crate) struct InfoArgs {
-    /// What to read: a directory, file or archive, or - for stdin
+    /// Directory, file or archive to read, or - for stdin
     #[arg(default_value = ".", hide_default_value = true)]
     path: PathBuf,
 
@@ -51,7 +51,6 @@ pub(crate) struct InfoArgs {
     format: InfoFormat,
 }
 
-/// The formats of `info`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum InfoFormat {
     /// Readable text; the layout may change
@@ -61,14 +60,14 @@ enum InfoFormat {
 }
 
 impl InfoArgs {
-    /// With every setting as it is when nothing is asked for.
+    /// The default arguments for a path.
     pub(crate) fn of(path: PathBuf) -> Self {
         Self { path, all: false, fail_on: FailOn::Never, at: At::default(), format: InfoFormat::Text }
     }
 }
 
-/// What the rules may cost for all copies together, and for each at least: an archive of a thousand tiny ones must not
-/// take a minute.
+/// The audit budget for all copies, and the minimum charged for each: an archive of a thousand tiny ones must not take
+/// a minute.
 const ASKED: u64 = 20 * Effort::MOST;
 const LEAST: u64 = 1 << 20;
 /// The most copies that are compared at once.
@@ -100,7 +99,7 @@ pub(crate) fn run(args: &InfoArgs, common: &Common, console: &mut Console<'_>) -
         }
     };
     let closed = match common.at {
-        // Each ends somewhere else.
+        // With --at only one copy is read.
         Some(_) => {
             let log = common.open(&args.path)?;
             let closed = log.closed().to_vec();
@@ -135,7 +134,7 @@ pub(crate) fn run(args: &InfoArgs, common: &Common, console: &mut Console<'_>) -
         json::print(&document, console)?;
         return Ok(outcome);
     }
-    // Of the cluster the newest copy tells; what another one has of it was so once.
+    // Cluster problems come from the newest copy; in the others they may be out of date.
     for at in all.iter().flat_map(|kin| kin.copies.iter().skip(1)) {
         if let Some(copy) = copies.get_mut(*at) {
             copy.diagnosis.problems.retain(|cause| is_of_copy(&cause.problem));
@@ -161,12 +160,12 @@ pub(crate) fn run(args: &InfoArgs, common: &Common, console: &mut Console<'_>) -
     Ok(outcome)
 }
 
-/// What else there is to ask.
+/// Suggests what to run next.
 fn more(given: &Path, copies: &[Copy<'_>], common: &Common, page: &mut Page) {
     let path = given.to_string_lossy();
     let audit = common.hint(&["audit", &path]);
     let shown = shell_word(&path);
-    // What came through a pipe is gone.
+    // Stdin cannot be read again.
     if given == Path::new("-") {
         return;
     }
@@ -185,7 +184,7 @@ fn more(given: &Path, copies: &[Copy<'_>], common: &Common, page: &mut Page) {
     page.line(words, Tone::Quiet);
 }
 
-/// Whether a log dir holds replicas beside the metadata.
+/// Whether a log directory holds replicas beside the metadata.
 fn has_partitions(log_dir: &Path) -> bool {
     let entries = std::fs::read_dir(log_dir).into_iter().flatten().filter_map(std::io::Result::ok);
     let is_metadata = |name: std::ffi::OsString| name.to_string_lossy().starts_with("__cluster_metadata-");
@@ -210,9 +209,9 @@ struct Document<'a> {
     /// What was asked about.
     path: std::borrow::Cow<'a, str>,
     copies: &'a [Report],
-    /// What several copies have to do with each other; null for one, and where there is too much to compare.
+    /// How the copies compare; null for a single copy, or if they are too large to compare.
     comparison: Option<&'a Comparison>,
-    /// Copies that were not read, and directories that may not be looked into.
+    /// Copies and directories that could not be read.
     unread: &'a [Unread],
 }
 

@@ -3,7 +3,7 @@
 use crate::text::display_width;
 use std::io::{self, Write};
 
-/// Writes names one a line, or in as many columns as fit a width, column by column.
+/// Writes names one per line, or in as many columns as fit a width, column by column.
 // Kafka: LsCommandHandler.
 pub(crate) fn columns(names: &[impl AsRef<str>], width: Option<usize>, out: &mut dyn Write) -> io::Result<()> {
     let layout = width.and_then(|width| Layout::widest(names, width));
@@ -28,7 +28,7 @@ pub(crate) fn columns(names: &[impl AsRef<str>], width: Option<usize>, out: &mut
 
 struct Layout {
     rows: usize,
-    /// The width of each column, the blanks after it counted.
+    /// The width of each column, the spaces after it counted.
     widths: Vec<usize>,
 }
 
@@ -59,7 +59,7 @@ mod tests {
         String::from_utf8(out).unwrap()
     }
 
-    // A row that ends before the last column keeps its blanks, as in Kafka's shell.
+    // A row that ends before the last column keeps its spaces, as in Kafka's shell.
     #[test]
     fn columns_fill_downwards() {
         let names = ["acls", "clientQuotas", "cluster", "configs", "features"];

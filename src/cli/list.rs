@@ -24,8 +24,8 @@ use std::sync::Arc;
 
 /// Print a table: topics, partitions, brokers, configs, ...
 ///
-/// `kraftlens list KIND --help` shows the columns of a kind. In --where, tests are
-/// joined by and, or, not and parentheses:
+/// `kraftlens list KIND --help` shows the columns. Conditions in --where can be combined with and, or, not and
+/// parentheses:
 ///   offline                      a column of yes or no
 ///   leader = 3, size >= 64K      also != < <=, and times as 2026-01-01T14:00:00Z
 ///   3 in replicas, id in (1, 2)  also not in, and len(isr) < len(replicas)
@@ -34,23 +34,23 @@ use std::sync::Arc;
 #[derive(Debug, Args)]
 #[command(disable_help_flag = true, verbatim_doc_comment, override_usage = "kraftlens list KIND [PATH] [OPTIONS]", after_help = after_help())]
 pub(crate) struct ListArgs {
-    /// What the rows are: a kind, or some of it, as acl:topic:payments
+    /// A kind, or a subset such as acl:topic:payments
     #[arg(required_unless_present = "help", value_parser = Objects, hide_possible_values = true)]
     kind: Option<(Kind, Query)>,
 
-    /// What to read: a directory, file or archive, or - for stdin
+    /// Directory, file or archive to read, or - for stdin
     #[arg(default_value = ".", hide_default_value = true)]
     path: PathBuf,
 
-    /// Only rows that pass this test; given several times, all of them
+    /// Only rows that match this condition (repeatable)
     #[arg(long = "where", value_name = "TEST")]
     filters: Vec<String>,
 
-    /// Sort by these columns; - before a name for the greatest first
+    /// Sort by these columns; -COLUMN sorts descending
     #[arg(long, value_name = "COLUMN,...", value_delimiter = ',', allow_hyphen_values = true)]
     sort: Vec<String>,
 
-    /// Print these columns; without it the usual ones, or all of them in other formats
+    /// Print these columns
     #[arg(long, value_name = "COLUMN,...", value_delimiter = ',')]
     columns: Vec<String>,
 
@@ -58,7 +58,7 @@ pub(crate) struct ListArgs {
     #[arg(short = 'n', long, value_name = "N")]
     limit: Option<usize>,
 
-    /// Count the rows for each value of a column, the most frequent first
+    /// Count the rows for each value of a column
     #[arg(long, value_name = "COLUMN", conflicts_with_all = ["sort", "columns"])]
     count_by: Option<String>,
 
@@ -69,7 +69,7 @@ pub(crate) struct ListArgs {
     #[arg(short = 'o', long, value_enum, default_value_t = ListFormat::Text)]
     format: ListFormat,
 
-    /// Print help; with a KIND its columns
+    /// Print help; with KIND, list its columns
     #[arg(short, long)]
     help: bool,
 }
@@ -84,7 +84,6 @@ fn after_help() -> String {
     )
 }
 
-/// The formats of tables.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum ListFormat {
     /// Readable text; the layout may change
@@ -93,7 +92,7 @@ pub(crate) enum ListFormat {
     Csv,
     /// One JSON document: {"version": 2, "kind": KIND, "rows": [...]}
     Json,
-    /// One JSON object a line, without the document around them
+    /// One JSON object per line, without the document around them
     Jsonl,
 }
 
@@ -105,7 +104,7 @@ impl TypedValueParser for Objects {
     type Value = (Kind, Query);
 
     fn parse_ref(&self, command: &Command, arg: Option<&Arg>, value: &OsStr) -> Result<Self::Value, clap::Error> {
-        // A word alone may be the name of a topic elsewhere; here it is a kind that was mistyped.
+        // Elsewhere a bare word is a topic name; here it is a mistyped kind.
         let text = value.to_str().filter(|text| text.contains(':') || Kind::named(text).is_some());
         let query = text.and_then(|text| text.parse::<Query>().ok());
         let kind = Kind::ALL.iter().copied().find(|kind| query.as_ref().is_some_and(|query| query.is_only(*kind)));
@@ -128,12 +127,12 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
     let Some((kind, query)) = &args.kind else {
         return Err(usage("KIND is missing"));
     };
-    // What is wrong with the question is said before the input is read.
+    // Validate the arguments before reading the input.
     let asked = match Asked::of(args, *kind) {
         Ok(asked) => asked,
         Err(wrong) => return wrong.tell(console),
     };
-    // Nothing comes after the answer, and to free millions of partitions takes a while.
+    // The process is about to exit, and freeing millions of partitions is slow.
     let state = ManuallyDrop::new(common.read(&args.path)?);
     let table = Table::new(&state, *kind, common.secrets() == Secrets::Revealed);
     let rows = print(&table, query, &asked, args, console)?;
@@ -189,7 +188,7 @@ fn who_may(acls: &Acls<'_>, resource: AclResourceType, name: &str) -> Answered {
     page
 }
 
-/// What is asked for, as far as it makes sense.
+/// The validated request.
 struct Asked {
     filters: Vec<Filter>,
     sort: Vec<(&'static Field, bool)>,
@@ -226,7 +225,7 @@ impl Asked {
 }
 
 impl Wrong {
-    /// Says what is wrong, and points at it.
+    /// Prints a syntax error with a marker under it.
     fn tell(self, console: &mut Console<'_>) -> Answer {
         let hint = match self {
             Self::Filter(error) => {
@@ -310,7 +309,7 @@ fn print(
     sheet("rows", &columns).print(rows.len(), &write, console).map(|()| rows.len())
 }
 
-/// Whether two records stand in one snapshot.
+/// Whether two records are in the same snapshot.
 fn is_alike(one: Option<&Origin>, other: Option<&Origin>) -> bool {
     one.zip(other).is_some_and(|(a, b)| {
         (a.in_checkpoint, a.offset, a.epoch, a.time) == (true, b.offset, b.epoch, b.time)

@@ -11,9 +11,9 @@ use clap::Args;
 use std::io;
 use std::path::PathBuf;
 
-/// List entries of the metadata tree, with problems beside them
+/// List entries of the metadata tree, and flag problems
 ///
-/// Names and layout are those of kafka-metadata-shell. `--format kafka` leaves out what is written beside them.
+/// Uses the names and layout of kafka-metadata-shell. `-o kafka` omits the annotations.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -21,10 +21,10 @@ Examples:
   kraftlens ls /var/lib/kafka /image/cluster/controllers
   kraftlens ls /var/lib/kafka '/image/cluster/*' -o json")]
 pub(crate) struct LsArgs {
-    /// What to read: a directory, file or archive, or - for stdin
+    /// Directory, file or archive to read, or - for stdin
     path: PathBuf,
 
-    /// Paths as /image/topics, or objects as topic:orders; without one the root
+    /// A path (/image/topics) or an object (topic:orders) [default: /]
     #[arg(value_name = "ENTRY", default_value = ".", hide_default_value = true)]
     nodes: Vec<String>,
 
@@ -53,7 +53,7 @@ pub(crate) fn run(args: &LsArgs, common: &Common, console: &mut Console<'_>) -> 
     nodes::answer(&args.path, common, |here| show(args, here, console))
 }
 
-/// Answers from a tree; true when part of it could not be answered, as was said on stderr already.
+/// Returns true if part of the request failed; the error is already on stderr.
 pub(crate) fn show(args: &LsArgs, here: Here<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     let tree = here.tree;
     let (found, failed) = here.resolve(&args.nodes, console);

@@ -1,5 +1,4 @@
-//! What a command line may have meant that makes no sense as it stands: a command with a letter wrong, or
-//! words in another order.
+//! Hints for a mistyped command, or arguments in the wrong order.
 
 use super::shell::words::is_awaited;
 use crate::text::{distance, shell_word};
@@ -70,7 +69,7 @@ mod tests {
             ("history -o json payments-0 DIR", "PATH comes first: kraftlens history DIR payments-0"),
             ("info DIR DIR", "info takes one PATH, which may be a directory of nodes; `compare` takes several"),
             ("diff DIR DIR", ""),
-            // What a flag takes is no PATH.
+            // Skip the values of flags.
             ("carve DIR --out DIR", ""),
             ("--schema DIR info DIR", ""),
             ("info DIR", ""),

@@ -1,8 +1,7 @@
-//! The command line: words in, text out.
+//! The command line.
 //!
-//! Each command is a file of its own with its arguments, whose docs are its help, and one function that
-//! writes to the `Console` it is given. What the exit status is, and what is said on the way out, is
-//! decided in `outcome` alone.
+//! Each command has a file with its arguments (their doc comments are the help) and a function that writes to a
+//! `Console`. Only `outcome` decides the exit status.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -68,7 +67,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use when::When;
 
-/// Look at the metadata of an Apache Kafka cluster (KRaft), also when it is down
+/// Inspect the metadata of an Apache Kafka (KRaft) cluster, even when it is down
 #[derive(Debug, Parser)]
 #[command(
     name = "kraftlens",
@@ -132,7 +131,6 @@ enum Command {
 }
 
 impl Command {
-    /// The moment that is to be shown.
     fn at(&self) -> Option<When> {
         match self {
             Self::Info(args) => args.at.at,
@@ -215,7 +213,7 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
 }
 
 impl Cli {
-    /// Finds the moment that is to be shown.
+    /// Resolves `--at`.
     fn settle(&mut self, path: &Path) -> Result<(), Failure> {
         let when = self.command.as_ref().map_or(self.at.at, Command::at);
         self.common.at = when.map(|when| when.moment(path, &self.common)).transpose()?;
@@ -223,14 +221,14 @@ impl Cli {
     }
 }
 
-/// The first path that is to be read.
+/// The first input path.
 fn path(matches: &ArgMatches) -> &Path {
     let command = matches.subcommand().map_or(matches, |(_, command)| command);
     let mut paths = ["path", "paths"].into_iter().filter_map(|id| command.try_get_many::<PathBuf>(id).ok().flatten());
     paths.find_map(|mut paths| paths.next()).map_or(Path::new("."), PathBuf::as_path)
 }
 
-/// Help and the version are answers; what else clap does not take is an error.
+/// Handles `--help`, `--version` and usage errors.
 fn not_run(error: &clap::Error, name: &str, words: &[String], console: &mut Console<'_>) -> u8 {
     let answer = match error.kind() {
         Unparsed::DisplayHelp => {
@@ -252,7 +250,7 @@ fn not_run(error: &clap::Error, name: &str, words: &[String], console: &mut Cons
     written.map_or_else(|error| outcome::unwritten(&error, console.err), |()| outcome::ANSWERED)
 }
 
-/// Whether an answer ends by itself, so that a pager may take it.
+/// Whether the output is finite, so that it can be paged.
 fn has_end(matches: &ArgMatches) -> bool {
     let Some((name, command)) = matches.subcommand() else {
         return false;
@@ -260,7 +258,7 @@ fn has_end(matches: &ArgMatches) -> bool {
     name != "shell" && !matches!(command.try_get_one("follow"), Ok(Some(true)))
 }
 
-/// Answers, for people with what the state lacks in the first line.
+/// Runs the command. Text output starts with any warning about an incomplete state.
 fn headed(cli: Cli, is_for_people: bool, console: &mut Console<'_>) -> Answer {
     if !is_for_people {
         return answer(cli.command, cli.path, &cli.common, console);
@@ -272,7 +270,7 @@ fn headed(cli: Cli, is_for_people: bool, console: &mut Console<'_>) -> Answer {
     answer
 }
 
-/// Whether the output is text for people, and not a form of Kafka's or for programs.
+/// Whether the output is our own text format.
 fn is_for_people(matches: &ArgMatches) -> bool {
     let Some((_, command)) = matches.subcommand() else {
         return true;
@@ -304,7 +302,7 @@ fn has_moment(name: &str) -> bool {
     command.is_some_and(|command| command.get_arguments().any(|arg| arg.get_id() == "at"))
 }
 
-/// The commands as the prompt of `shell` has them: PATH is given by itself.
+/// The commands for the `shell` prompt, where PATH is implicit.
 fn prompt_command() -> clap::Command {
     Cli::command().mut_subcommands(|command| {
         command.mut_args(|arg| {

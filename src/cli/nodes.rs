@@ -104,7 +104,7 @@ impl JsonNodes {
 /// Reads the state of a path and answers from the root of its tree. `show` tells whether part of the
 /// answer was missing.
 pub(crate) fn answer(path: &Path, common: &Common, show: impl FnOnce(Here<'_>) -> Result<bool, Failure>) -> Answer {
-    // Nothing comes after the answer, and to free millions of partitions takes a while.
+    // The process is about to exit, and freeing millions of partitions is slow.
     let state = ManuallyDrop::new(common.read(path)?);
     let failed = show(Here::root(Tree::new(&state, common.secrets())))?;
     Ok(Outcome { failed, ..Outcome::of(state.problems()) })

@@ -10,26 +10,25 @@ use std::io::{self, Write};
 use std::path::Path;
 
 pub(crate) const ANSWERED: u8 = 0;
-/// Damaged data, or a no: what was compared differs, what was asked for would be refused.
+/// Damaged data or a negative answer, such as a difference or a refusal.
 const FOUND: u8 = 1;
 /// Wrong usage, unreadable input, an object that is not there, `--strict`.
 pub(crate) const CANNOT: u8 = 2;
 
-/// What a command that ran to its end saw.
+/// The result of a command that ran to completion.
 #[derive(Debug, Default)]
 pub(crate) struct Outcome {
     /// What was found in the bytes it read.
     pub(crate) problems: Problems,
-    /// Whether part of what was asked could not be answered, as was said on stderr already.
+    /// Whether part of the request failed; the error is already on stderr.
     pub(crate) failed: bool,
-    /// Whether the answer is a no (what was compared differs, what was verified is not sound, what was
-    /// asked for would be refused): 1, also when nothing is damaged.
+    /// Whether the answer is negative (a difference, a problem, a refusal), which gives exit status 1.
     pub(crate) negative: bool,
-    /// Whether the answer names the damage, so that who reads it on a terminal needs no second line about it.
+    /// Whether the output already reports the damage, so that a terminal needs no extra line on stderr.
     pub(crate) is_told: bool,
-    /// Whether `negative` alone counts, as the answer weighs the damage itself.
+    /// Whether the command has accounted for the damage in `negative`.
     pub(crate) is_judged: bool,
-    /// Whether damage is trouble rather than an answer: that nothing differs is then not proven.
+    /// Whether damage makes a positive answer unreliable, which gives exit status 2.
     pub(crate) damage_is_trouble: bool,
 }
 
@@ -45,7 +44,6 @@ impl Outcome {
     }
 }
 
-/// Why a command stopped.
 #[derive(Debug)]
 pub(crate) enum Failure {
     /// It cannot go on.
@@ -73,15 +71,14 @@ impl From<serde_json::Error> for Failure {
     }
 }
 
-/// What a command returns.
 pub(crate) type Answer = Result<Outcome, Failure>;
 
-/// Words of the command line that make no sense together.
+/// A usage error.
 pub(crate) fn usage(what: impl Into<String>) -> Failure {
     Failure::Cannot(Error::new(ErrorKind::Usage(what.into()), Place::default()))
 }
 
-/// Says what there is to say on stderr, flushes, and tells the exit status.
+/// Flushes, prints notes and errors to stderr, and returns the exit status.
 ///
 /// `command` is the one that was run, empty for none.
 pub(crate) fn finish(answer: Answer, command: &str, common: &Common, console: &mut Console<'_>) -> u8 {
@@ -103,7 +100,7 @@ pub(crate) fn finish(answer: Answer, command: &str, common: &Common, console: &m
 
 /// The exit status where the output cannot be written.
 pub(crate) fn unwritten(error: &io::Error, err: &mut dyn Write) -> u8 {
-    // Whoever reads has seen enough.
+    // The reader closed the pipe, as `head` does.
     if error.kind() == io::ErrorKind::BrokenPipe {
         return ANSWERED;
     }
@@ -116,7 +113,7 @@ fn point_to_help(command: &str, err: &mut dyn Write) {
     let _ = writeln!(err, "hint: `kraftlens{command} --help` has examples and options");
 }
 
-/// Arguments that clap does not take, in the form of our other errors.
+/// Prints a clap error in the style of our own errors.
 pub(crate) fn refuse(error: &clap::Error, command: &str, err: &mut dyn Write) {
     let text = error.render().to_string();
     let lines = text.lines().filter(|line| !line.is_empty() && !line.starts_with("For more information"));
@@ -131,16 +128,15 @@ pub(crate) fn refuse(error: &clap::Error, command: &str, err: &mut dyn Write) {
     point_to_help(command, err);
 }
 
-/// Says how the inputs were read, where that is not as usual.
+/// Prints the pending notes about how the inputs were read.
 pub(crate) fn tell_notes(common: &Common, err: &mut dyn Write) {
     for note in common.unsaid().into_iter().chain(common.warnings.take()) {
         let _ = writeln!(err, "kraftlens: {}", Escaped(&note));
     }
 }
 
-/// An error and its hint. A stderr that is closed changes nothing.
+/// Prints an error and its hint, ignoring a closed stderr.
 pub(crate) fn complain(error: &Error, err: &mut dyn Write) {
-    /// Enough to see what there is.
     const SHOWN: usize = 20;
     let _ = writeln!(err, "kraftlens: {}", Escaped(&error.to_string()));
     match error.kind() {
@@ -160,7 +156,7 @@ pub(crate) fn complain(error: &Error, err: &mut dyn Write) {
             if let Some(words) = closed_words(closed) {
                 let _ = writeln!(err, "  {}", Escaped(&words));
             }
-            // What begins with a hyphen is taken for an option.
+            // A path that starts with a hyphen would be parsed as an option.
             let is_stdin = folders.first().is_some_and(|folder| folder.starts_with("-"));
             let how = if is_stdin { " after `--`" } else { "" };
             let _ = writeln!(err, "hint: give one of them{how}; `info` and `compare` take them all at once");
@@ -193,7 +189,7 @@ pub(crate) fn complain(error: &Error, err: &mut dyn Write) {
     }
 }
 
-/// Names the worst of the problems; how many errors there are, and whether there is anything to name.
+/// Prints the worst damage. Returns the number of errors, and whether there was any damage.
 pub(crate) fn tell(problems: &Problems, err: &mut dyn Write) -> (u64, bool) {
     let first = |severity| {
         let mut kept = problems.kept().iter();
@@ -213,7 +209,7 @@ pub(crate) fn tell(problems: &Problems, err: &mut dyn Write) -> (u64, bool) {
     (errors, worst.is_some())
 }
 
-/// What the problems make of a command that answered.
+/// The exit status of a command that completed.
 fn closing(outcome: &Outcome, common: &Common, is_terminal: bool, err: &mut dyn Write) -> u8 {
     let is_read = outcome.is_told && is_terminal && !common.strict;
     let mut nowhere = io::sink();

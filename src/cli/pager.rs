@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 use std::process::{Child, Command, Stdio};
 
-/// Holds an answer back until it is whole, or longer than the screen.
+/// Buffers output until it is complete, or longer than the screen.
 pub(crate) struct Pager<'a> {
     out: &'a mut dyn Write,
     to: To,
@@ -17,7 +17,7 @@ enum To {
 }
 
 impl<'a> Pager<'a> {
-    /// Without `is_wanted` it hands on what it gets.
+    /// Passes output straight through unless `is_wanted`.
     pub(crate) fn new(out: &'a mut dyn Write, is_wanted: bool) -> Self {
         let size = terminal_size::terminal_size().filter(|_| is_wanted);
         let to = size.map_or(To::Out, |(_, height)| To::Held(Vec::new(), usize::from(height.0)));
@@ -51,7 +51,7 @@ fn spawn() -> Option<Child> {
         command.env("LESS", "FRX");
     }
     let child = command.args(args).stdin(Stdio::piped()).spawn().ok()?;
-    // Ctrl-C is for the pager, which would else be left alone with the terminal.
+    // Leave Ctrl-C to the pager; if we exited, it would be orphaned on the terminal.
     #[cfg(unix)]
     drop(signal_hook::flag::register(signal_hook::consts::SIGINT, std::sync::Arc::default()));
     Some(child)

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 /// How long a terminal waits before the bar shows.
 const PATIENCE: Duration = Duration::from_millis(500);
 
-/// Shows how far a long run has come. Nothing shows when stderr is no terminal.
+/// Shows how far a long run has come. Nothing shows when stderr is not a terminal.
 pub(crate) struct Progress {
     began: Instant,
     bar: Option<ProgressBar>,
@@ -14,12 +14,11 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
-    /// A run that has just begun.
     pub(crate) fn new(words: &'static str) -> Self {
         Self { began: Instant::now(), bar: None, words }
     }
 
-    /// Tells how many of how many bytes are done.
+    /// Reports progress in bytes.
     pub(crate) fn at(&mut self, done: u64, of: u64) {
         if self.bar.is_none() && self.began.elapsed() >= PATIENCE {
             let bar = ProgressBar::with_draw_target(Some(of), ProgressDrawTarget::stderr_with_hz(10));

@@ -1,6 +1,5 @@
-//! The two signals that end a process on the spot: SIGBUS when a mapped input is cut short while it is
-//! read, SIGABRT when there is no more memory. A process that only dies leaves nobody the wiser, and the
-//! terminal as the browser had it.
+//! Handles SIGBUS (a mapped file was truncated) and SIGABRT (out of memory). Otherwise the process would die without a
+//! message, and leave the terminal in raw mode.
 
 #[cfg(unix)]
 const CUT: &[u8] = b"kraftlens: a file was truncated while it was being read\nhint: try again with --no-mmap, or on a copy\n";
@@ -8,7 +7,7 @@ const CUT: &[u8] = b"kraftlens: a file was truncated while it was being read\nhi
 #[cfg(all(unix, feature = "tui"))]
 const ABORTED: &[u8] = b"kraftlens: killed, probably because memory ran out\n";
 
-/// Makes both tell what happened; SIGBUS ends the process with status 2.
+/// Installs both handlers. SIGBUS exits with status 2.
 #[cfg(unix)]
 #[expect(unsafe_code, reason = "a signal handler cannot be installed otherwise")]
 pub(super) fn explain_sudden_ends() {
@@ -18,7 +17,7 @@ pub(super) fn explain_sudden_ends() {
     // whose bytes are gone. Before tcsetattr crossterm takes a lock that is otherwise held only while the
     // screen is taken or given back. What may be lost is output that is still in the buffer.
     let installed = unsafe { signal_hook::low_level::register(SIGBUS, tell_of_cut_input) };
-    // Without the handlers only the words are missing.
+    // If this fails, only the message is lost.
     drop(installed);
     #[cfg(feature = "tui")]
     {
@@ -33,7 +32,7 @@ fn tell_of_cut_input() {
     use std::sync::atomic::{AtomicBool, Ordering};
     static ENDS: AtomicBool = AtomicBool::new(false);
     if ENDS.swap(true, Ordering::SeqCst) {
-        // Another thread met the same hole and ends the process: not before the terminal is as it was.
+        // Another thread hit the same fault, and exits once it has restored the terminal.
         loop {
             std::thread::sleep(std::time::Duration::from_secs(1));
         }
@@ -48,8 +47,8 @@ fn tell_of_cut_input() {
     signal_hook::low_level::exit(i32::from(super::outcome::CANNOT));
 }
 
-/// Has threads that meet the same hole from now on wait for the end. Rust's own handler, which ran before, has
-/// put the default action in place, by which the next one would end the process in the middle of this.
+/// Parks other threads that hit the same fault. Rust's own handler has restored the default action, so a second fault
+/// would kill the process halfway through.
 #[cfg(all(unix, feature = "tui"))]
 #[expect(unsafe_code, reason = "signal-hook has no way to take its place again")]
 fn hold_others() {
@@ -66,7 +65,7 @@ fn hold_others() {
     }
 }
 
-/// What was said before the abort went down with the browser's screen.
+/// Anything printed before the abort vanishes with the alternate screen.
 #[cfg(all(unix, feature = "tui"))]
 fn give_screen_back() {
     if crate::tui::give_back() {

@@ -1,4 +1,4 @@
-//! What may have been meant by a node that is not there.
+//! Suggestions for a tree path that does not exist.
 
 use super::outcome::complain;
 use crate::error::{Error, ErrorKind, Place};
@@ -6,7 +6,7 @@ use crate::text::{distance, shell_word};
 use crate::tree::{Component, Node, Tree, push_component, split};
 use std::io::Write;
 
-/// Says on stderr that a path leads nowhere, and which one it may have meant.
+/// Reports a missing entry, with a suggestion.
 pub(crate) fn complain_of_missing(tree: &Tree<'_>, path: &str, err: &mut dyn Write) {
     let error = Error::new(ErrorKind::NoSuchNode(path.to_owned()), Place::default());
     complain(&error, err);
@@ -25,17 +25,17 @@ pub(crate) fn complain_of_missing(tree: &Tree<'_>, path: &str, err: &mut dyn Wri
         let _ = writeln!(err, "hint: `kraftlens history PATH {topic}` shows whether it existed earlier");
     }
     let _ = match nearest(tree, path) {
-        // A path of the tree is safe to print as it is, and escaped it would not lead back.
+        // Tree paths are safe to print, and escaping would make them unusable as input.
         Some(near) => writeln!(err, "hint: did you mean {near}"),
         None => writeln!(err, "hint: `kraftlens ls PATH /` lists the top of the tree"),
     };
 }
 
-/// A pattern that leads to nodes whose names hold a lone word, and these.
+/// A pattern for the entries whose names contain a word, and its matches.
 fn by_name(tree: &Tree<'_>, path: &str) -> Option<(String, Vec<Node>)> {
     let word = path.strip_prefix('/')?;
     let plain = |c: char| c.is_alphanumeric() || "._-".contains(c);
-    // What is below /image is found by `nearest`, in words that can be typed.
+    // `nearest` handles the children of /image.
     let known = tree.find(&format!("/image/{word}")).is_empty();
     if word.is_empty() || !word.chars().all(plain) || !known {
         return None;
@@ -53,7 +53,7 @@ fn by_name(tree: &Tree<'_>, path: &str) -> Option<(String, Vec<Node>)> {
     found.into_iter().find(|(_, nodes)| !nodes.is_empty())
 }
 
-/// The path that is nearest to one that leads nowhere.
+/// The existing path that is most similar.
 fn nearest(tree: &Tree<'_>, path: &str) -> Option<String> {
     let below_image = format!("/image/{}", path.trim_start_matches('/'));
     if let Some(node) = tree.find(&below_image).first() {

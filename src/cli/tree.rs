@@ -25,10 +25,10 @@ Examples:
   kraftlens tree /var/lib/kafka /image/cluster
   kraftlens tree /var/lib/kafka / -o jsonl")]
 pub(crate) struct TreeArgs {
-    /// What to read: a directory, file or archive, or - for stdin
+    /// Directory, file or archive to read, or - for stdin
     path: PathBuf,
 
-    /// Where to begin: a path or an object; without one at /image
+    /// Path or object to start at [default: /image]
     #[arg(value_name = "ENTRY")]
     nodes: Vec<String>,
 
@@ -69,7 +69,7 @@ pub(crate) fn run(args: &TreeArgs, common: &Common, console: &mut Console<'_>) -
     nodes::answer(&args.path, common, |here| show(args, here, console))
 }
 
-/// Answers from a tree; true when part of it could not be answered, as was said on stderr already.
+/// Returns true if part of the request failed; the error is already on stderr.
 pub(crate) fn show(args: &TreeArgs, here: Here<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     let tree = here.tree;
     let usual = [if here.at == "/" { "/image" } else { "." }.to_owned()];

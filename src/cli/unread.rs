@@ -1,4 +1,4 @@
-//! Copies that were not read, and why: whoever judges the others has to know of them.
+//! Copies that could not be read, which any verdict about the others must mention.
 
 use crate::error::{Denied, Error, Place};
 use serde::Serialize;
@@ -27,7 +27,7 @@ impl Unread {
         }
     }
 
-    /// A directory that the user who asks may not look into.
+    /// A directory that the user has no permission to list.
     pub(super) fn closed(folder: &Path) -> Self {
         let refused = io::ErrorKind::PermissionDenied.into();
         let why = Denied::of(&refused, folder).map(|denied| denied.to_string());
@@ -39,10 +39,10 @@ impl Unread {
     }
 }
 
-/// How many are told one by one.
+/// How many are listed individually.
 pub(super) const MOST: usize = 20;
 
-/// That copies may lie where nobody looked, in one line; nothing when that is nowhere.
+/// A warning about unreadable directories, if there are any.
 pub(super) fn closed_words(closed: &[PathBuf]) -> Option<String> {
     const NAMED: usize = 5;
     let names = closed.iter().take(NAMED);

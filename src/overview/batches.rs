@@ -7,7 +7,7 @@ use serde::Serialize;
 pub(crate) const MAX_BYTES: u32 = 8 << 20;
 /// `QuorumController.DEFAULT_MAX_RECORDS_PER_BATCH`: the most records of a batch that a controller writes.
 pub(crate) const MAX_RECORDS: i32 = 10_000;
-/// How many of the largest are told.
+/// How many of the largest are listed.
 const TOLD: usize = 5;
 
 /// A batch of note.
@@ -21,7 +21,7 @@ pub(crate) struct BatchReport {
     pub(crate) last_offset: i64,
     pub(crate) bytes: u32,
     pub(crate) records: i32,
-    /// Whether Kafka's own writers make none so large.
+    /// Whether it is larger than any batch that Kafka writes.
     pub(crate) beyond_limits: bool,
 }
 

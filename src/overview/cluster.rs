@@ -42,12 +42,12 @@ pub(crate) struct Brokers {
     /// Neither fenced nor in controlled shutdown.
     pub(crate) active: usize,
     pub(crate) fenced: Vec<i32>,
-    /// Those fenced as well left out.
+    /// Not counting fenced brokers.
     pub(crate) in_controlled_shutdown: Vec<i32>,
     pub(crate) with_static_configs: Vec<StaticConfigs>,
-    /// While others have some.
+    /// Brokers that report no static configs, although others do.
     pub(crate) without_static_configs: Vec<i32>,
-    /// Dynamic configs are there for these ids, and no broker is.
+    /// Ids that have dynamic configs but no registration.
     pub(crate) only_configs: Vec<i32>,
 }
 

@@ -8,11 +8,11 @@ use crate::log::{Log, Options};
 use std::cmp::Reverse;
 use std::path::Path;
 
-/// A copy by its place among those of its cluster.
+/// A copy and its rank within its cluster.
 pub(crate) enum Copy<'a> {
-    /// The one to keep, or else that which goes furthest; also one of which the cluster is not known.
+    /// The one to keep, or else the newest. Also a copy whose cluster is unknown.
     Furthest(&'a Report),
-    /// Another one, with that one, and the first offset at which their logs differ.
+    /// Another copy, the furthest one, and the first offset at which they differ.
     Other(&'a Report, &'a Report, Option<Offset>),
 }
 
@@ -24,24 +24,24 @@ impl<'a> Copy<'a> {
     }
 }
 
-/// Up to where a copy goes, control records included: a later epoch first, then a greater offset.
+/// The last epoch and offset of a copy, including control records.
 pub(crate) fn reach(report: &Report) -> (i32, i64) {
     let led = report.quorum.leader.as_ref().map_or(-1, |l| l.epoch);
     let log = report.log.as_ref().map_or(-1, |log| log.last.offset.0);
     (report.subject.epoch.0.max(led), report.subject.offset.0.max(log))
 }
 
-/// Copies of one cluster, by their places. The first speaks for it.
+/// The indexes of the copies of one cluster. The first represents the cluster.
 pub(crate) struct Kin {
     pub(crate) copies: Vec<usize>,
-    /// What they are to each other.
+    /// The result of comparing them.
     pub(crate) compared: Option<Answer>,
 }
 
 impl Kin {
-    /// Those of each cluster, the one to keep first.
+    /// Groups copies by cluster, with the one to keep first.
     pub(crate) fn of(comparison: &Comparison) -> Vec<Self> {
-        // Copies without an id that have no record in common are perhaps of several clusters: each speaks for itself.
+        // Copies with neither an id nor a record in common may be from different clusters.
         let is_one = |cluster: &&ClusterReport| cluster.id.is_some() || cluster.verdict != Verdict::Unconnected;
         let kin = comparison.clusters.iter().filter(is_one).map(|cluster| {
             let keep = cluster.best.copy;
@@ -53,7 +53,7 @@ impl Kin {
         kin.collect()
     }
 
-    /// Those that have one cluster.id, the furthest first; of equals the first one found.
+    /// Groups copies by cluster.id, newest first.
     pub(crate) fn by_id(reports: &[Report]) -> Vec<Self> {
         let mut all: Vec<(&str, Vec<usize>)> = Vec::new();
         for (at, report) in reports.iter().enumerate() {
@@ -80,7 +80,7 @@ pub(crate) fn complete(mut all: Vec<Kin>, count: usize) -> Vec<Kin> {
     all
 }
 
-/// The copies of each cluster behind the one that speaks for it.
+/// Orders the copies by cluster, each group led by its furthest copy.
 pub(crate) fn sort<'a>(reports: &'a [Report], all: &[Kin]) -> Vec<Copy<'a>> {
     let mut sorted = Vec::new();
     for kin in all {
@@ -92,10 +92,10 @@ pub(crate) fn sort<'a>(reports: &'a [Report], all: &[Kin]) -> Vec<Copy<'a>> {
     sorted
 }
 
-/// How many copies are held against the furthest: more than a quorum has voters.
+/// How many copies are compared with the furthest: more than a quorum has voters.
 const COMPARED: usize = 20;
 
-/// Looks where the first copies part from the furthest of their cluster.
+/// Finds where each copy diverges from the furthest one.
 pub(crate) fn part(copies: &mut [Copy<'_>], options: &Options) {
     let open = |report: &Report| Log::open(Path::new(&report.subject.path), options).ok();
     let mut last: Option<(&str, Option<Log>)> = None;

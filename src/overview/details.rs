@@ -11,7 +11,7 @@ use crate::page::{Page, Row, Tone};
 use crate::text::{ByteSize, Thousands, Utc, counted, listed};
 use crate::tree::{level_name, quote};
 
-/// Of a copy that is not the first of its cluster only its files and problems are shown.
+/// For all but the first copy of a cluster, only files and problems are shown.
 pub(crate) fn details(copy: &Copy<'_>, is_alone: bool, page: &mut Page) {
     let report = copy.report();
     page.line(&report.subject.path, Tone::Heading);

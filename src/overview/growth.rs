@@ -41,7 +41,7 @@ pub(crate) struct GrowthReport {
 pub(crate) struct GrowthOfType {
     #[serde(rename = "type")]
     pub(crate) name: String,
-    /// The apiKey, or the type of a control record; none for records that tell no type.
+    /// The apiKey, or the type of a control record; null if it is unreadable.
     pub(crate) key: Option<i16>,
     pub(crate) control: bool,
     pub(crate) records: u64,
@@ -182,7 +182,7 @@ fn flapping((node, flapping): (&Registrations, Flapping)) -> FlappingReport {
         host: process.host.clone(),
         registrations: process.times,
     };
-    // One digit tells the pace.
+    // One decimal is enough.
     let per_minute = flapping.per_minute().map(|n| (n * 10.0).round() / 10.0);
     FlappingReport {
         role: node.role.word(),

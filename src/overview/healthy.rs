@@ -8,7 +8,7 @@ use crate::log::{Base, Batch, Log};
 use crate::record::{Frame, NoOpRecord};
 use std::sync::Arc;
 
-/// Looks at a log as `info` does. None when `progress` ended that, or when it does not read.
+/// Audits a log as `info` does. None if canceled or unreadable.
 fn judge(log: &Log, at: Option<Offset>, progress: &dyn Progress) -> Option<Audit> {
     let mut parameters = Parameters::default();
     parameters.given.earlier = at.is_some();
@@ -16,16 +16,16 @@ fn judge(log: &Log, at: Option<Offset>, progress: &dyn Progress) -> Option<Audit
     look(&Arc::new(log), &parameters, Effort::First, progress)
 }
 
-/// What it takes to be well.
+/// What counts as healthy.
 struct Health {
-    /// Whether settings that somebody should change may be there: they were while all was well.
+    /// Whether to tolerate configuration warnings, which usually predate the incident.
     with_settings: bool,
-    /// Whether brokers must be up: there are some at the end.
+    /// Whether a broker must be up; true if any is registered at the end.
     with_brokers: bool,
 }
 
 impl Health {
-    /// That of which a cluster fell ill, as it is at the end.
+    /// Derives the criteria from the problems at the end of the log.
     fn before(end: &Audit) -> Self {
         let problems = Diagnosis::of(end).problems;
         Self {
@@ -68,7 +68,7 @@ pub(crate) fn last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset>
     }
     let steps = std::iter::successors(Some(1usize), |step| step.checked_mul(2)).take_while(|step| *step < bad);
     let steps = steps.chain([bad]).map(|step| bad.saturating_sub(step));
-    // A cluster is not well either while it is being set up.
+    // A cluster is not healthy either while it is being set up.
     let between = (1..BETWEEN).rev().map(|part| bad.saturating_mul(part).checked_div(BETWEEN).unwrap_or(0));
     let mut ill = vec![bad];
     let mut good = None;
@@ -92,13 +92,13 @@ pub(crate) fn last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset>
             bad = middle;
         }
     }
-    // Until the next change all stays as it is, but for what only time brings.
+    // The state is the same until the next change, but some rules depend on time.
     let (change, latest) = (moments.get(good).copied()?, begins.get(bad)?.plus(-1));
     let is_well = latest <= change || health.holds(&judge(log, Some(latest), progress)?);
     Some(if is_well { latest.max(change) } else { change })
 }
 
-/// An idle controller writes batches that say nothing.
+/// False for the NoOp batches of an idle controller.
 fn says_anything(batch: &Batch<'_>) -> bool {
     let is_noop = |value: &[u8]| Frame::parse(value).is_ok_and(|frame| frame.api_key == NoOpRecord::API_KEY);
     let mut records = batch.records().map_while(Result::ok);

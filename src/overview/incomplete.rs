@@ -1,4 +1,4 @@
-//! States that lack records that nobody here knows. Whoever reads an answer from one has to know that first.
+//! States with unknown records that could not be applied. Every answer must say so first.
 
 use crate::ids::Offset;
 use crate::image::{DecodedRecord, State};
@@ -27,7 +27,7 @@ pub(crate) struct Incomplete {
 }
 
 impl Incomplete {
-    /// Nothing of a state that has all its records.
+    /// None for a complete state.
     pub(crate) fn of(state: &State) -> Option<Self> {
         const NAMED: usize = 3;
         let lacks = state.unapplied();

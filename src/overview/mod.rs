@@ -1,4 +1,4 @@
-//! How a cluster is, from the copies of its metadata: the first thing that people read, and all that stands behind it.
+//! The overview of a cluster from its metadata copies: the data and pages of `info` and `compare`.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 

@@ -19,12 +19,12 @@ const ROWS: usize = 5;
 /// How many clusters have a row.
 const CLUSTERS: usize = 8;
 
-/// A row about something that takes a look.
+/// A highlighted row.
 fn noted(label: &str, words: impl Into<String>) -> Row {
     Row::new(label, words).toned(Tone::Notice)
 }
 
-/// All copies below a path: those of one cluster together, with `notes` on what clusters have to do with each other.
+/// The page for all copies below a path, grouped by cluster. `notes` describe how the clusters are related.
 pub(crate) fn page(path: &Path, copies: &[Copy<'_>], all: &[Kin], notes: &[String], unread: &[String]) -> Page {
     let mut page = Page::default();
     let clusters = copies.chunk_by(|_, next| matches!(next, Copy::Other(..))).zip(all);
@@ -84,7 +84,7 @@ struct Cluster<'a> {
 impl<'a> Cluster<'a> {
     fn of(path: &'a Path, copies: &'a [Copy<'a>], compared: Option<&'a Answer>) -> Option<Self> {
         let furthest = copies.first()?.report();
-        // That a node may stay off is no problem of the others.
+        // A removed controller is not a problem for the other nodes.
         let is_off = |cause: &&Cause| copies.len() > 1 && cause.problem.code.as_str() == "removed-controller";
         let worst = |report: &&Report| {
             let causes = report.diagnosis.problems.iter().filter(|cause| !is_off(cause));
@@ -130,7 +130,7 @@ impl<'a> Cluster<'a> {
         self.at_odds().and_then(|bad| bad.severity).or_else(|| self.chief.diagnosis.worst())
     }
 
-    /// What is wrong between the copies: that outweighs what is wrong with one.
+    /// A disagreement between the copies, which outranks the problems of any one.
     fn at_odds(&self) -> Option<&Answer> {
         self.compared.filter(|compared| compared.is_bad())
     }
@@ -194,7 +194,7 @@ impl<'a> Cluster<'a> {
             return (!all.is_empty()).then(|| all.join(" "));
         }
         let partitions = &report.objects.partitions;
-        // Copies that are sound can still cost records, when those that lag start without the others.
+        // Even intact copies can lose records, if lagging nodes start without the others.
         if self.copies.len() > 1 && self.copies.iter().any(|copy| reach(copy.report()).1 >= 0) {
             let path = self.path.to_string_lossy();
             let path = shell_word(&path);
@@ -231,14 +231,14 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// What stands out: why it is so, what follows, and what else is wrong.
+    /// Steps, causes, consequences and other problems, most important first.
     fn notes(&self) -> Vec<Row> {
         let mut rows = Vec::new();
         let at_odds = self.at_odds();
         rows.extend(at_odds.into_iter().flat_map(Answer::rows));
         let problems = if at_odds.is_some() { &[] } else { self.chief.diagnosis.problems.as_slice() };
         if let Some(first) = problems.first() {
-            // Those without a condition stand above.
+            // Unconditional steps are already in the second line.
             let above = first.problem.steps.iter().take_while(|step| step.when.is_none()).count();
             rows.extend(steps(&first.problem).skip(above));
         }
@@ -371,7 +371,7 @@ fn quorum(report: &Report) -> String {
     words + &other.unwrap_or_default()
 }
 
-/// Whether all brokers are down for a shutdown, and no record tells of the state before.
+/// Whether the cluster is shut down and its earlier state is unknown.
 fn is_stopped(report: &Report) -> bool {
     let is_stopped = matches!(report.diagnosis.situation, Situation::Stopped { .. });
     is_stopped && report.down.len() == report.brokers.registered

@@ -1,4 +1,4 @@
-//! The quorum as a copy tells it: voters, those that are no longer, leader.
+//! The quorum according to one copy: voters, former voters and leader.
 
 use crate::diagnosis::PointInTime;
 use crate::ids::{NodeId, Uuid};
@@ -13,14 +13,14 @@ use std::sync::Arc;
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct QuorumReport {
-    /// `static`, `dynamic`, or `unknown` where the records that would tell it are missing.
+    /// `static`, `dynamic`, or `unknown` if the deciding records are missing.
     pub(crate) kind: &'static str,
-    /// Null where no record here tells it, and some are missing.
+    /// Null if it may be set in missing records.
     pub(crate) kraft_version: Option<i16>,
     pub(crate) leader: Option<LeaderReport>,
     /// In a dynamic quorum.
     pub(crate) voters: Vec<VoterReport>,
-    /// Once voters, and no longer by the last set.
+    /// Former voters.
     pub(crate) removed_voters: Vec<RemovedVoter>,
     /// In a static quorum: as the last leader knew them.
     pub(crate) static_voters: Vec<i32>,
@@ -122,7 +122,7 @@ fn removed(tree: &Tree<'_>, history: &[Arc<VoterSet>]) -> Vec<RemovedVoter> {
     let Some(last) = history.last() else {
         return Vec::new();
     };
-    // Those that are voters, and those that are told of already.
+    // Current voters, and those already listed.
     let mut known = keys(last);
     let mut gone: Vec<RemovedVoter> = Vec::new();
     let pairs = history.iter().zip(history.iter().skip(1));
@@ -143,7 +143,6 @@ fn removed(tree: &Tree<'_>, history: &[Arc<VoterSet>]) -> Vec<RemovedVoter> {
     gone
 }
 
-/// A registered controller.
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -166,7 +165,7 @@ pub(crate) struct RangeReport {
     pub(crate) max: i16,
 }
 
-/// How many controllers and voters are told of one by one: more than any cluster has.
+/// How many controllers and voters are listed: more than any cluster has.
 const MOST_NODES: usize = 1000;
 
 /// Registered controllers, by id.

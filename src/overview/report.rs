@@ -34,7 +34,7 @@ pub(crate) struct Report {
     counts: Vec<Count>,
     /// What else needs a look, in words.
     pub(crate) notes: Vec<String>,
-    /// Whether the rules of `audit` were asked: not of a very large state.
+    /// Whether the audit rules ran; they are skipped for a very large state.
     pub(crate) audited: bool,
     /// `controller`, `broker` or both: guessed from registrations and voters.
     pub(crate) roles: Vec<&'static str>,
@@ -51,7 +51,7 @@ pub(crate) struct Report {
     /// Offsets whose records may not have been committed: nothing on disk says.
     pub(crate) maybe_uncommitted: Option<Offsets>,
     pub(crate) files: Vec<FileReport>,
-    /// Files that are no part of the state.
+    /// Files that are not part of the state.
     pub(crate) ignored: Vec<IgnoredReport>,
     pub(crate) quorum: QuorumReport,
     pub(crate) features: Features,
@@ -96,7 +96,7 @@ pub(crate) struct Offsets {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct SnapshotReport {
     pub(crate) path: String,
-    /// The last record that it stands for; null when its name does not say.
+    /// The last record that it contains; null when its name does not say.
     pub(crate) offset: Option<Offset>,
     pub(crate) epoch: Option<Epoch>,
     pub(crate) time: Option<Timestamp>,
@@ -154,7 +154,7 @@ pub(crate) struct GivenSchema {
     pub(crate) api_key: i16,
     pub(crate) first_version: i16,
     pub(crate) last_version: i16,
-    /// Whether the built-in schemas know these versions, and otherwise.
+    /// Whether it replaces a different built-in layout.
     pub(crate) overrides: bool,
 }
 
@@ -277,7 +277,7 @@ fn maybe_uncommitted(image: &Image) -> Option<Offsets> {
     let after = log.checkpoint().and_then(|file| file.kind().end());
     let from = after.map_or(from, |end| end.max(from));
     let end = log.until().map_or(end, |until| end.min(until.plus(1)));
-    // A voter that is alone has nobody to ask.
+    // A single voter commits without waiting for anyone.
     let is_alone = image.quorum().voter_ids().len() == 1;
     (end > from && !is_alone).then(|| Offsets { first_offset: from, last_offset: end.plus(-1) })
 }

@@ -13,7 +13,7 @@ use std::path::Path;
 pub(crate) struct Subject {
     /// The metadata directory, or the file.
     pub(crate) path: String,
-    /// That of its meta.properties, as are the next two.
+    /// From meta.properties, like the next two fields.
     pub(crate) cluster_id: Option<String>,
     pub(crate) node_id: Option<NodeId>,
     pub(crate) directory_id: Option<Uuid>,

@@ -32,7 +32,7 @@ pub(crate) struct Totals {
 pub(crate) struct TypeReport {
     #[serde(rename = "type")]
     pub(crate) name: String,
-    /// The apiKey, or the type of a control record; none for records that tell no type.
+    /// The apiKey, or the type of a control record; null if it is unreadable.
     pub(crate) key: Option<i16>,
     pub(crate) control: bool,
     pub(crate) snapshot: TypeTally,

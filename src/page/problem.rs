@@ -11,7 +11,7 @@ use crate::text::{Thousands, counted};
 use std::path::Path;
 
 impl Page {
-    /// A cause with what it does and what helps, and the command that lists all that it is about.
+    /// Adds a cause with its consequences and fixes. `list` is the command that lists the affected partitions.
     pub fn cause(&mut self, cause: &Cause, list: Option<String>) {
         self.head(&cause.problem);
         let kafka = cause.problem.kafka.as_ref().map(|kafka| Row::new("Kafka", kafka));
@@ -20,13 +20,13 @@ impl Page {
         self.indented(HEAD, rows.collect());
     }
 
-    /// Something that is wrong without being a problem of one copy; `command` tells more of it.
+    /// Adds a problem between copies; `command` has the details.
     pub fn finding(&mut self, severity: Severity, summary: &str, rows: Vec<Row>, command: &'static str) {
         self.headed(severity, summary, command);
         self.indented(HEAD, rows);
     }
 
-    /// A problem with all that is known of it. Files are called by their names in `folder`.
+    /// Adds a problem in full detail. File names are relative to `folder`.
     pub fn problem(&mut self, problem: &Problem, folder: Option<&Path>) {
         self.head(problem);
         self.indented(HEAD, details(problem, folder));
@@ -50,12 +50,12 @@ impl Page {
 /// How many objects are named.
 const NAMED: usize = 3;
 
-/// Why a cause is one, and what follows from it.
+/// The evidence and consequences of a cause.
 pub fn about(cause: &Cause) -> Vec<Row> {
     let problem = &cause.problem;
     let mut rows = objects(problem, NAMED);
     if problem.evidence.is_none() && problem.place != Place::default() {
-        // What lies beside the log is known by its name.
+        // Files in the metadata directory need no path.
         let folder = problem.place.file.as_deref().and_then(Path::parent);
         rows.push(Row::new(
             "at",
@@ -70,9 +70,9 @@ pub fn about(cause: &Cause) -> Vec<Row> {
     rows
 }
 
-/// All that is known of a problem beside its headline.
+/// The detail rows of a problem.
 fn details(problem: &Problem, folder: Option<&Path>) -> Vec<Row> {
-    /// The first tell what they have in common; JSON has more.
+    /// Enough to see the pattern; JSON has more.
     const SHOWN: usize = 10;
     let mut rows = objects(problem, SHOWN);
     if problem.evidence.is_none() && problem.place != Place::default() {
@@ -103,7 +103,7 @@ fn details(problem: &Problem, folder: Option<&Path>) -> Vec<Row> {
         let does = if loads { "loads" } else { "does not load" };
         Row::new("", format!("{not}without this record the rest {does}"))
     }));
-    // What follows from something else does not mean what it does alone.
+    // The general meaning does not apply to a problem that another one caused.
     let rule = rule(problem.code).filter(|_| problem.because.is_none());
     rows.extend(rule.map(|rule| Row::new("means", rule.meaning)));
     rows.extend(steps(problem));
@@ -187,7 +187,7 @@ fn offsets(first: Offset, last: Offset) -> String {
     if first == last { format!("offset {first}") } else { format!("offsets {first} to {last}") }
 }
 
-/// The test that leaves the partitions which a problem is about, as a filter takes it.
+/// The filter that selects the partitions of a problem.
 pub fn test_for(code: &str) -> Option<&'static str> {
     Some(match code {
         "offline-partition" => "offline",

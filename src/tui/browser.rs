@@ -1,5 +1,5 @@
-//! One state being browsed: the views that were opened on it, the details of what is chosen, and which
-//! pane has the keys.
+//! One state being browsed: the views that were opened on it, the details of what is selected, and which
+//! pane has the focus.
 
 use super::detail::{Detail, Page};
 use super::frame::beside_scrollbar;
@@ -20,7 +20,7 @@ use crate::text::shell_word;
 use crate::tree::Node;
 use std::sync::Arc;
 
-/// A view of the registry, and the way that was gone from it.
+/// A main view and the stack of views opened from it.
 #[derive(Debug)]
 struct Trail {
     id: ViewId,
@@ -28,23 +28,22 @@ struct Trail {
     views: Vec<Box<dyn View>>,
 }
 
-/// A state on the screen.
 #[derive(Debug)]
 pub(super) struct Browser {
     pub(super) world: World,
     pub(super) time: TimeBar,
-    /// How the cluster is, while that is being worked out.
+    /// The running diagnosis.
     judging: Option<Task<Judged>>,
-    /// Whether it was well before, while that is looked for.
+    /// The running search for an earlier healthy state.
     looking_back: Option<Task<Judged>>,
-    /// Those that were looked at, the one on the screen last. Never empty.
+    /// Visited trails, the current one last. Never empty.
     trails: Vec<Trail>,
-    /// Those that Escape left, to be found again as they were.
+    /// Trails left with Escape, kept so that they can be resumed.
     left: Vec<Trail>,
     pub(super) detail: Option<Detail>,
-    /// What the details tell.
+    /// The current page of the detail pane.
     page: Page,
-    /// Whether they were asked for.
+    /// Whether the user opened the detail pane.
     is_open: bool,
     pub(super) focus: Focus,
     /// The path that `cd` led to, unless that is the root.
@@ -52,7 +51,6 @@ pub(super) struct Browser {
 }
 
 impl Browser {
-    /// A state as it is first shown.
     pub(super) fn new(world: World, time: TimeBar) -> Self {
         let first = ViewId::Overview;
         let mut browser = Self {
@@ -72,7 +70,7 @@ impl Browser {
         browser
     }
 
-    /// Works out how the cluster is at this moment.
+    /// Starts diagnosing the current state.
     fn judge(&mut self, must: bool) {
         let (state, is_end) = (self.world.state.clone(), self.world.here.is_end);
         let work = self.world.work.later();
@@ -80,18 +78,18 @@ impl Browser {
         self.judging = Some(work.start(move |watch| Judged::of(&state, is_end, must, watch)));
     }
 
-    /// Whether that is still being worked out. On the way through time only pages about it wait for it.
+    /// Whether the diagnosis is still running. During time travel only the diagnosis pages wait for it.
     pub(super) fn is_judging(&self) -> bool {
         self.judging.is_some() && (!self.time.is_shown || self.view().is_some_and(View::is_judgement))
     }
 
-    /// Looks at another state from the same places.
+    /// Switches to another state, keeping the position in each view.
     pub(super) fn renew(&mut self, world: World) {
         let work = world.work.clone();
         self.world = world;
         self.detail = None;
         self.judge(false);
-        // What is not on the screen may never be again at this moment.
+        // Hidden views are refreshed lazily.
         self.world.work = work.later();
         let shown = self.trails.last_mut().and_then(|trail| trail.views.pop());
         for trail in self.trails.iter_mut().chain(&mut self.left) {
@@ -106,7 +104,7 @@ impl Browser {
         }
     }
 
-    /// Shows the moment that was gone to, when it is there. What is to be said of it.
+    /// Shows the target of a time move once it is loaded. Returns a status message.
     pub(super) fn arrive(&mut self) -> Option<String> {
         let work = self.world.work.clone();
         match self.time.arrived(&work)? {
@@ -127,7 +125,7 @@ impl Browser {
         }
     }
 
-    /// Marks the moment on the screen, or takes the mark away from it. What is to be said of it.
+    /// Toggles the mark. Returns a status message.
     pub(super) fn mark(&mut self) -> String {
         let here = self.time.here.clone();
         self.time.is_shown = true;
@@ -147,7 +145,6 @@ impl Browser {
         words
     }
 
-    /// The view on the screen.
     pub(super) fn view(&self) -> Option<&dyn View> {
         let view = self.trails.last()?.views.last()?;
         Some(view.as_ref())
@@ -159,24 +156,24 @@ impl Browser {
         Some((view.as_mut(), &self.world))
     }
 
-    /// Which of the registry it is, or came from.
+    /// The main view of the current trail.
     pub(super) fn current(&self) -> Option<ViewId> {
         self.trails.last().map(|trail| trail.id)
     }
 
-    /// Where one is: a crumb for each view on the way.
+    /// The breadcrumbs of the current trail.
     pub(super) fn crumbs(&self) -> String {
         let views = self.trails.last().into_iter().flat_map(|t| &t.views);
         let crumbs: Vec<String> = views.map(|view| view.crumb(&self.world)).collect();
         crumbs.join(" › ")
     }
 
-    /// Whether the view on the screen was not gone to from another one.
+    /// Whether the current view is the root of its trail.
     fn is_at_start(&self) -> bool {
         self.trails.last().is_none_or(|trail| trail.views.len() <= 1)
     }
 
-    /// Goes to the beginning of a view of the registry, at the row that was chosen there; from there to its next table.
+    /// Switches to a main view; if already there, to its next table.
     pub(super) fn show(&mut self, id: ViewId) {
         let is_there = self.current() == Some(id) && self.is_at_start() && self.focus == Focus::View;
         self.close_details();
@@ -193,14 +190,14 @@ impl Browser {
         let mut trail = known.unwrap_or_else(|| Trail { id, views: open(id, &self.world) });
         trail.views.truncate(1);
         self.trails.push(trail);
-        // Of a large state only damage is known until somebody asks.
+        // A large state is audited only on request.
         let is_known = self.world.judged.as_ref().is_none_or(|judged| judged.is_complete());
         if id == ViewId::Problems && !is_known && self.judging.is_none() {
             self.judge(true);
         }
     }
 
-    /// Goes where a key led. What is to be said of it.
+    /// Performs a step. Returns a status message.
     pub(super) fn go(&mut self, step: Step) -> Option<String> {
         match step {
             Step::Stay => {}
@@ -247,7 +244,7 @@ impl Browser {
         None
     }
 
-    /// Goes where a row of a page leads: to a problem, the partitions that pass a test, or a node.
+    /// Follows a page link: to a problem, filtered partitions, or a node.
     fn follow(&mut self, lead: &str) -> Option<String> {
         if let Some(Ok(n)) = lead.strip_prefix('#').map(str::parse) {
             return self.go(Step::Into(PageView::open(What::Problem(n))));
@@ -261,7 +258,7 @@ impl Browser {
         }
     }
 
-    /// Shows a node where it is best seen: a topic by its partitions, others among their like.
+    /// Opens the best view for a node: the partitions of a topic, otherwise its table.
     fn visit(&mut self, node: &Node) -> Option<String> {
         if let Some(view) = ViewId::of(node) {
             self.show(view);
@@ -278,7 +275,7 @@ impl Browser {
         self.go(Step::Into(view))
     }
 
-    /// To the view before, also of another trail. Whether there was one.
+    /// Goes to the previous view. Returns false if there is none.
     pub(super) fn back(&mut self) -> bool {
         let Some(trail) = self.trails.last_mut() else {
             return false;
@@ -296,13 +293,13 @@ impl Browser {
         true
     }
 
-    /// Whether there is anything to close before the browser itself: it is left from a view with a tab.
+    /// Whether `q` would close something instead of quitting.
     pub(super) fn closes(&self) -> bool {
         let is_main = VIEWS.iter().take(TABS).any(|entry| Some(entry.id) == self.current());
         self.focus == Focus::Detail || self.is_open || !self.is_at_start() || !is_main
     }
 
-    /// Closes what is on top: the details, or a view that was opened from another one. Whether there was anything.
+    /// Closes what is on top: the details, or a view that was opened from another one. Returns whether there was anything.
     pub(super) fn close(&mut self) -> bool {
         if self.focus == Focus::Detail || self.is_open {
             self.close_details();
@@ -317,7 +314,7 @@ impl Browser {
         self.page = Page::Facts;
     }
 
-    /// Shows a node in the tree. What is to be said when it has no row there.
+    /// Shows a node in the tree. Returns a message if it has no row.
     pub(super) fn reveal(&mut self, node: &Node) -> Option<String> {
         if self.current() != Some(ViewId::Tree) || !self.is_at_start() {
             self.show(ViewId::Tree);
@@ -328,7 +325,7 @@ impl Browser {
         (!found).then(|| "it is not listed in the tree".to_owned())
     }
 
-    /// What is chosen, where that is a node.
+    /// What is selected, where that is a node.
     pub(super) fn chosen_node(&self) -> Option<Node> {
         match self.view()?.chosen(&self.world)? {
             Object::Node(node) => Some(node),
@@ -336,7 +333,7 @@ impl Browser {
         }
     }
 
-    /// Does what can be done with any chosen object. What is to be said of it.
+    /// Handles the commands that work on any selected object. Returns a status message.
     pub(super) fn with_chosen(&mut self, command: Command) -> Option<String> {
         match command {
             Command::InTree => match self.chosen_node() {
@@ -375,7 +372,7 @@ impl Browser {
         }
     }
 
-    /// What works here and now, the most useful first, besides moving.
+    /// The commands available now, most useful first, except movement.
     pub(super) fn offers(&self) -> Vec<Command> {
         let Some(view) = self.view() else {
             return Vec::new();
@@ -408,8 +405,7 @@ impl Browser {
         offers
     }
 
-    /// The directory that relative paths begin at: outside the tree that of the last `cd`, else the chosen
-    /// one, or that of the chosen value.
+    /// The base for relative paths: the selected directory in the tree, otherwise that of the last `cd`.
     pub(super) fn here(&self) -> Node {
         let tree = self.world.tree();
         let directory = self.directory.as_ref();
@@ -418,7 +414,7 @@ impl Browser {
         {
             return node;
         }
-        // Where nothing can be chosen, as in what a command printed, the view that led there tells.
+        // If this view has no selection, use the one that opened it.
         let views = self.trails.last().map(|trail| trail.views.iter().rev());
         let mut views = views.into_iter().flatten();
         match views.find_map(|view| view.chosen(&self.world)) {
@@ -443,7 +439,7 @@ impl Browser {
         let words = words.unwrap_or_default();
         let command = words.first().map_or("", String::as_str);
         let mut seen = self.world.seen();
-        // These are read whole, whatever moment is looked at.
+        // These always read the whole log.
         if ["compare", "records"].contains(&command) {
             seen.moment = None;
         }
@@ -456,7 +452,7 @@ impl Browser {
             line.push(' ');
             line.push_str(&shell_word(&word));
         }
-        // It has no flag for letters.
+        // There is no flag for a text filter.
         let letters = view.and_then(View::filter).unwrap_or_default().trim();
         if command == "records" && !letters.is_empty() {
             line.push_str(&format!(" | grep -iF -e {}", shell_word(letters)));
@@ -464,7 +460,7 @@ impl Browser {
         line
     }
 
-    /// Tells the view how much of the screen it has.
+    /// Gives the view its size.
     fn settle_view(&mut self, size: (u16, u16)) {
         let pane = self.layout(size).and_then(|layout| layout.view);
         let inside = pane.zip(self.view()).map(|(pane, view)| beside_scrollbar(pane, view));
@@ -474,7 +470,7 @@ impl Browser {
         }
     }
 
-    /// Makes the details those of what is chosen, and brings cursors and windows inside their bounds.
+    /// Syncs the details with the selection, and clamps cursors and scroll positions.
     pub(super) fn settle(&mut self, size: (u16, u16)) {
         if self.is_judging()
             && let Some(judged) = answer(&mut self.judging)
@@ -502,7 +498,7 @@ impl Browser {
             // On a narrow screen it was not there until now.
             self.settle_view(size);
         }
-        // What is chosen may have changed who has the screen.
+        // The selection may have changed the layout.
         let area = self.layout(size).and_then(|layout| layout.detail);
         if let (Some(detail), Some(area)) = (&mut self.detail, area) {
             let size = (area.width.into(), area.height.into());

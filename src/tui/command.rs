@@ -1,5 +1,4 @@
-//! What a line that is typed at `:` leads to: a moment, a view, a node, another path, or what a command of
-//! `kraftlens` prints.
+//! Runs a line typed at `:`: a time, a view, a node, another path, or a command.
 
 use super::browser::Browser;
 use super::goto;
@@ -13,15 +12,15 @@ use crate::model::Query;
 use crate::text::{escape, parse_when};
 use std::path::PathBuf;
 
-/// The words that leave, those of people who use vi among them.
+/// The commands that quit, including vi's.
 const LEAVE: [&str; 4] = ["q", "q!", "quit", "exit"];
 
 /// Where a line led.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Led {
-    /// Somewhere, with what is to be said of it.
+    /// Done, with an optional status message.
     There(Option<String>),
-    /// Nowhere, for a reason, escaped: the line can be mended.
+    /// Failed, with an escaped reason; the line stays editable.
     Nowhere(String),
     /// To another path on the disk.
     Elsewhere(PathBuf),
@@ -32,14 +31,14 @@ pub(super) enum Led {
 /// A line with what Tab found for it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Completed {
-    /// The line as far as it is clear; none when nothing begins so.
+    /// The unambiguous completion; None if nothing matches.
     pub(super) line: Option<String>,
-    /// What it may go on with, or why it does not, escaped.
+    /// The candidates or an error, escaped.
     pub(super) hint: Option<String>,
 }
 
 impl Browser {
-    /// Does what a line says.
+    /// Runs a line.
     pub(super) fn obey(&mut self, line: &str) -> Led {
         let line = line.trim();
         if let Some(moment) = line.strip_prefix('@') {
@@ -105,7 +104,7 @@ impl Browser {
         }
     }
 
-    /// Whether a line is an offset or a time, or a stretch between two.
+    /// Whether a line is an offset or a time, or a range.
     fn is_moment(&self, line: &str) -> bool {
         let time = self.time.here.time.unwrap_or_default();
         let known = ["start", "end", "last-healthy"];
@@ -143,7 +142,7 @@ impl Browser {
         })
     }
 
-    /// Goes on with a line as far as it is clear how.
+    /// Completes a line as far as it is unambiguous.
     pub(super) fn complete(&self, line: &str) -> Completed {
         if let Some(view) = ViewId::named(line.trim()).and_then(ViewId::entry) {
             return Completed { line: Some(view.name.to_lowercase()), hint: None };
@@ -175,7 +174,7 @@ fn against_paths(words: &[String], world: &World) -> Option<Box<dyn View>> {
     }
 }
 
-/// Some names that a line may go on with.
+/// Formats some completion candidates.
 fn choices(names: &[String]) -> Option<String> {
     let first = names.iter().take(20).map(|name| escape(name));
     let first: Vec<_> = first.collect();

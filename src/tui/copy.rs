@@ -1,5 +1,5 @@
-//! Copying: the terminal is asked to put a text on the clipboard of whoever sits before it, also through
-//! ssh. No terminal says whether it did, so that what was copied is also printed after the browser.
+//! Copies to the clipboard through the terminal, which also works over ssh. Terminals do not confirm this, so the text
+//! is also printed on exit.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -7,8 +7,7 @@ use base64::engine::general_purpose::STANDARD;
 /// The longest text, in bytes: many terminals drop sequences of more than 100,000.
 pub(super) const MOST: usize = 74_994;
 
-/// The sequence that asks for it (OSC 52). tmux takes it for itself or leaves it out, as it is set; wrapped,
-/// it goes on to the terminal around it, where that is allowed.
+/// The OSC 52 sequence. Inside tmux it is also wrapped for passthrough to the outer terminal.
 pub(super) fn sequence(text: &str, in_tmux: bool) -> String {
     let plain = format!("\x1b]52;c;{}\x07", STANDARD.encode(text));
     if !in_tmux {

@@ -1,7 +1,6 @@
-//! What `:` finds while one types: views by the beginning of their names, and any object of the whole state by some
-//! letters of its name, its id, or both. What is typed need not stand together.
+//! Search as you type at `:`: views by prefix, and objects by fuzzy match on name or id.
 //!
-//! Topics are matched by name, and a number behind one leads to a partition: `ord 3`. All else is matched
+//! Topics are matched by name, and a number after one leads to a partition: `ord 3`. All else is matched
 //! by its path, which says what it is. `offset 163`, or the number alone, leads to that record of the log.
 
 use super::list::List;
@@ -20,28 +19,26 @@ use nucleo_matcher::{Config, Matcher, Utf32Str};
 use rayon::prelude::*;
 use std::cmp::Reverse;
 
-/// As many are kept: who needs more types another letter.
+/// The maximum number of results.
 const KEPT: usize = 50;
-/// As many are on the screen at once.
+/// The number of results on the screen.
 const SHOWN: usize = 8;
 /// Topics that one core looks at before it reports.
 const CHUNK: usize = 4096;
 
-/// Something that was found.
 #[derive(Clone, Debug)]
 pub(super) enum Found {
     View(ViewId),
     Object(Object),
 }
 
-/// A search with what it found.
 #[derive(Debug, Default)]
 pub(super) struct Finder {
     text: String,
     found: Vec<Found>,
     task: Option<Task<Vec<Node>>>,
     pub(super) list: List,
-    /// Whether one of them was chosen by a key.
+    /// Whether one of them was selected by a key.
     pub(super) is_chosen: bool,
 }
 
@@ -66,12 +63,12 @@ impl Finder {
         self.task.is_some()
     }
 
-    /// The chosen one; the first, where none was chosen by a key.
+    /// The selected one; the first, where none was selected by a key.
     pub(super) fn chosen(&self) -> Option<&Found> {
         self.found.get(self.list.cursor())
     }
 
-    /// Chooses another one. Whether there are any.
+    /// Selects another one. Returns whether there are any.
     pub(super) fn choose(&mut self, by: isize) -> bool {
         match (self.found.is_empty(), self.is_chosen) {
             (true, _) => return false,
@@ -82,8 +79,7 @@ impl Finder {
         true
     }
 
-    /// Takes what was found, with the record at an offset that was typed: it comes first where that was
-    /// said, else after the best fit.
+    /// Collects the results. A record offset comes first if `offset` was typed, otherwise after the best match.
     pub(super) fn settle(&mut self, world: &World) {
         if let Some(found) = answer(&mut self.task) {
             let views = self.found.len();
@@ -101,7 +97,7 @@ impl Finder {
         self.list.settle(self.found.len(), SHOWN);
     }
 
-    /// What is to be seen of those on the screen, escaped: a name, and a few words. And which is chosen.
+    /// The visible results as escaped name and description, and the selected index.
     pub(super) fn lines(&self, world: &World) -> (Vec<(String, String)>, Option<usize>) {
         let tree = world.tree();
         let line = |found: &Found| match found {
@@ -136,7 +132,7 @@ fn told(at: RecordRef, world: &World) -> (String, String) {
 /// How well something fits: its score, then the shorter name.
 type Fit = (u32, Reverse<usize>);
 
-/// The best fits, the best one first. None when it was stopped.
+/// The best fits, the best one first. None if canceled.
 fn find(tree: &Tree<'_>, text: &str, watch: &Watch) -> Option<Vec<Node>> {
     let topics: Vec<_> = tree.state().image().topics().iter().collect();
     watch.expect(topics.len());
@@ -177,7 +173,7 @@ fn find(tree: &Tree<'_>, text: &str, watch: &Watch) -> Option<Vec<Node>> {
         fits.push((fit, Node::Topic(TopicsBy::Id, id)));
     }
     let mut matcher = Matcher::new(Config::DEFAULT.match_paths());
-    // Topics are found already; problems and transactions are no objects of the cluster.
+    // Topics are found already; problems and transactions are not cluster objects.
     let is_walked = |node: &Node| {
         let apart = [Node::Image, Node::Topics, Node::Local].contains(node);
         !apart && !matches!(node, Node::Objects(Kind::Problem | Kind::Transaction))
@@ -192,7 +188,7 @@ fn find(tree: &Tree<'_>, text: &str, watch: &Watch) -> Option<Vec<Node>> {
     Some(fits.into_iter().map(|(_, node)| node).collect())
 }
 
-/// Adds what fits at and below a node. Whether to go on.
+/// Adds the matches at and below a node. Returns false if canceled.
 fn walk(
     tree: &Tree<'_>,
     node: Node,

@@ -1,4 +1,4 @@
-//! Cuts and folds text to columns. The text is already escaped.
+//! Cuts and wraps text to columns. The text is already escaped.
 
 use crate::text::display_width;
 
@@ -6,7 +6,7 @@ fn width_of(c: char) -> usize {
     display_width(c.encode_utf8(&mut [0; 4]))
 }
 
-/// How many bytes of a text fit into so many columns. Never half a wide character.
+/// How many bytes of a text fit into this many columns. Never half a wide character.
 fn prefix(text: &str, columns: usize) -> usize {
     let mut used = 0usize;
     for (at, c) in text.char_indices() {
@@ -18,12 +18,12 @@ fn prefix(text: &str, columns: usize) -> usize {
     text.len()
 }
 
-/// What is left of a text behind so many columns.
+/// Drops the first `columns` columns.
 pub(super) fn behind(text: &str, columns: usize) -> &str {
     text.get(prefix(text, columns)..).unwrap_or_default()
 }
 
-/// A text of at most so many columns: the whole, or its start with `…`.
+/// A text of at most this many columns: the whole, or its start with `…`.
 pub(super) fn cut(text: &str, columns: usize) -> String {
     if prefix(text, columns) == text.len() {
         return text.to_owned();
@@ -36,7 +36,7 @@ pub(super) fn cut(text: &str, columns: usize) -> String {
     out
 }
 
-/// A text of at most so many columns: the whole, or `…` and its end.
+/// A text of at most this many columns: the whole, or `…` and its end.
 pub(super) fn cut_start(text: &str, columns: usize) -> String {
     if prefix(text, columns) == text.len() {
         return text.to_owned();
@@ -56,8 +56,8 @@ pub(super) fn cut_start(text: &str, columns: usize) -> String {
     format!("…{}", text.get(from..).unwrap_or_default())
 }
 
-/// Folds a text into lines of at most so many columns (at least 2, for a wide character). A word that fits
-/// on a line stays whole; a longer one is broken behind a sign where there is one.
+/// Wraps text to `columns` (at least 2, for a wide character). A word longer than a line breaks after punctuation if
+/// possible.
 pub(super) fn wrap(text: &str, columns: usize) -> Vec<&str> {
     let columns = columns.max(2);
     let mut lines = Vec::new();
@@ -83,10 +83,10 @@ pub(super) fn wrap(text: &str, columns: usize) -> Vec<&str> {
     }
 }
 
-/// The blank to end a line at of which so many bytes fit. None when the word behind it would be broken on a
-/// line of its own too, and the line is left half empty by it.
+/// The space to break at, given that `fits` bytes fit. None if the next word must be broken anyway and the line would
+/// be half empty.
 fn blank_before(rest: &str, fits: usize, columns: usize) -> Option<usize> {
-    // One that just does not fit any more ends the line as well.
+    // A space just past the limit also ends the line.
     let seen = rest.get(..=fits).or_else(|| rest.get(..fits))?;
     let blank = seen.rfind(' ').filter(|at| *at > 0)?;
     let word = rest.get(blank.saturating_add(1)..)?;
@@ -96,13 +96,13 @@ fn blank_before(rest: &str, fits: usize, columns: usize) -> Option<usize> {
     (is_whole || blank >= fits / 2).then_some(blank)
 }
 
-/// Where to break a word of which so many bytes fit: behind the last sign in it, if that is not too early.
+/// Where to break a long word: after the last punctuation, unless that is too early.
 fn inside_word(rest: &str, fits: usize) -> usize {
     if fits == 0 {
         return rest.chars().next().map_or(rest.len(), char::len_utf8);
     }
     let head = rest.get(..fits).unwrap_or_default();
-    // What stands between the parts of a path or a list comes before what is inside of names.
+    // Prefer path and list separators to punctuation inside names.
     let behind = |signs: &[char]| {
         let sign = head.rfind(signs)?;
         Some(sign.saturating_add(1)).filter(|at| *at > fits / 2)

@@ -1,4 +1,4 @@
-//! Going to a path: what it leads to, what it may become, and what was perhaps meant.
+//! Resolves, completes and corrects tree paths.
 
 use super::fit::cut;
 use crate::text::escape;
@@ -63,7 +63,7 @@ fn nearest(tree: &Tree<'_>, node: &Node, name: &str) -> Option<(bool, String)> {
     Some((far <= wanted.len(), name))
 }
 
-/// How many letters must be put in, left out or exchanged; a difference of case counts half.
+/// Edit distance; a difference in case counts half.
 fn distance(wanted: &[char], name: &str) -> usize {
     let mut row: Vec<usize> = (0..=wanted.len()).map(|n| n.saturating_mul(2)).collect();
     for c in name.chars().take(COMPARED) {
@@ -89,9 +89,9 @@ fn distance(wanted: &[char], name: &str) -> usize {
 /// What a path that is being typed may become.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Completion {
-    /// The path as far as it is clear.
+    /// The unambiguous part of the path.
     pub(super) path: String,
-    /// The names it may go on with, raw, when there are several.
+    /// The unescaped candidates, if there are several.
     pub(super) names: Vec<String>,
 }
 
@@ -124,8 +124,7 @@ pub(super) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Compl
     Some(Completion { path: out, names })
 }
 
-/// A line as far as it is clear how it goes on, and the names that it may go on with when there are
-/// several.
+/// The completed line, and the candidates if there are several.
 pub(super) fn continued(line: &str, found: &super::Completion) -> Option<(String, Vec<String>)> {
     let (_, first) = found.list.first()?;
     let common = found.list.iter().fold(first.len(), |common, (_, other)| common.min(common_prefix(first, other)));

@@ -1,4 +1,4 @@
-//! How the cluster is at the moment on the screen: worked out once, for the overview, the problems and the header.
+//! The diagnosis of the current state, computed once for the overview, the problems and the header.
 
 use super::work::Watch;
 use crate::audit::{Audit, Effort, Parameters, RULES};
@@ -19,13 +19,12 @@ pub(super) struct Judged {
     /// What `info` says.
     overview: Page,
     diagnosis: Diagnosis,
-    /// Whether there was a moment without a problem: it is looked for when there is one now.
+    /// Whether an earlier healthy state was found.
     was_well: bool,
 }
 
 impl Judged {
-    /// Judges a state. The rules of `audit` are asked unless it is so large that this takes longer than reading it, or
-    /// when it `must` be. None when it was stopped.
+    /// Diagnoses a state. A very large one skips the audit rules unless `must` is set. None if canceled.
     pub(super) fn of(state: &State, is_end: bool, must: bool, watch: &Watch) -> Option<Self> {
         let log = state.image().log();
         let mut parameters = Parameters::default();
@@ -53,7 +52,7 @@ impl Judged {
         Some(Self { was_well: true, ..self.clone() })
     }
 
-    /// Whether the rules of `audit` were asked.
+    /// Whether the rules of `audit` ran.
     pub(super) fn is_complete(&self) -> bool {
         self.diagnosis.is_complete
     }
@@ -144,12 +143,12 @@ impl Judged {
         page
     }
 
-    /// Whether the cluster was shut down: that partitions are offline then says nothing.
+    /// Whether the cluster was shut down, in which case offline partitions are expected.
     pub(super) fn is_stopped(&self) -> bool {
         matches!(self.diagnosis.situation, Situation::Stopped { .. })
     }
 
-    /// The word for it, for a crumb.
+    /// The code of a problem, for the breadcrumb.
     pub(super) fn code(&self, n: usize) -> &'static str {
         self.diagnosis.problems.get(n).map_or("problem", |cause| cause.problem.code.as_str())
     }

@@ -92,7 +92,7 @@ pub(super) enum Command {
     /// Sets the mark that other moments are compared with.
     Mark,
     Diff,
-    /// Goes on with what a node writes.
+    /// Follows the log as it grows.
     Follow,
     /// To a view of the registry.
     Show(ViewId),
@@ -121,7 +121,7 @@ pub(super) enum Command {
     CursorEnd,
 }
 
-/// A part of the help. The keys of the last one hold while something is typed, all others everywhere else.
+/// A section of the help. The last one applies only while typing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Group {
     Go,
@@ -248,7 +248,7 @@ pub(super) fn view_key(id: ViewId) -> Option<Key> {
     Some(Key::Char(digit))
 }
 
-/// What a key means while something is typed, or else.
+/// The command for a key, depending on whether a prompt is open.
 pub(super) fn command(is_typing: bool, key: Key) -> Option<Command> {
     let holds = |binding: &&Binding| (binding.group == Group::Typing) == is_typing && binding.keys.contains(&key);
     if let Some(binding) = BINDINGS.iter().find(holds) {
@@ -263,7 +263,7 @@ pub(super) fn binding(command: Command) -> Option<&'static Binding> {
     BINDINGS.iter().find(|binding| binding.command == command && binding.group != Group::Typing)
 }
 
-/// How far a command moves where a page has so many lines; nothing when it is no movement.
+/// The lines that a command moves by; None if it is not a movement.
 pub(super) fn moved(command: Command, page: usize) -> Option<isize> {
     let page = isize::try_from(page).unwrap_or(isize::MAX);
     Some(match command {

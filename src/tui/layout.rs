@@ -1,5 +1,4 @@
-//! Where everything stands on a screen of a size. Update and view ask the same function, so that a page
-//! is as long as what is seen.
+//! The screen layout. Updating and drawing share it, so that paging matches what is visible.
 //!
 //! ```text
 //! header   who, when, what is wrong
@@ -21,7 +20,7 @@ pub(super) const MIN_HEIGHT: u16 = 10;
 
 const LOW_BELOW: u16 = 16;
 
-/// From so many columns on the details are always there.
+/// From this width on the details are always visible.
 const WIDE: u16 = 140;
 
 /// How a view shares the width with the details.
@@ -58,7 +57,7 @@ pub(super) struct Layout {
 }
 
 impl Layout {
-    /// The areas of a screen; none when it is too small. `is_open` tells whether the details were asked for.
+    /// The areas of a screen; none when it is too small. `is_open` is whether the user opened the details.
     pub(super) fn new(size: (u16, u16), focus: Focus, share: Share, is_open: bool, with_time: bool) -> Option<Self> {
         let (width, height) = size;
         if width < MIN_WIDTH || height < MIN_HEIGHT {

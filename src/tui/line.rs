@@ -22,7 +22,6 @@ impl LineEditor {
         (&self.before, &self.after)
     }
 
-    /// Whether nothing is typed.
     pub(super) fn is_empty(&self) -> bool {
         self.before.is_empty() && self.after.is_empty()
     }
@@ -44,7 +43,7 @@ impl LineEditor {
         self.after = chars.as_str().to_owned();
     }
 
-    /// Erases back to the last slash or blank, which stays.
+    /// Erases back to the last slash or space, which stays.
     pub(super) fn erase_word(&mut self) {
         let word = self.before.trim_end_matches(['/', ' ']);
         let kept = word.trim_end_matches(|c| !matches!(c, '/' | ' ')).len();
@@ -56,14 +55,12 @@ impl LineEditor {
         self.before.clear();
     }
 
-    /// Moves the cursor one character left.
     pub(super) fn left(&mut self) {
         if let Some(c) = self.before.pop() {
             self.after.insert(0, c);
         }
     }
 
-    /// Moves the cursor one character right.
     pub(super) fn right(&mut self) {
         if let Some(c) = self.after.chars().next() {
             self.before.push(c);
@@ -71,13 +68,11 @@ impl LineEditor {
         }
     }
 
-    /// Moves the cursor to the start.
     pub(super) fn home(&mut self) {
         self.after.insert_str(0, &self.before);
         self.before.clear();
     }
 
-    /// Moves the cursor to the end.
     pub(super) fn end(&mut self) {
         self.before.push_str(&self.after);
         self.after.clear();

@@ -5,7 +5,7 @@ use super::keys::{Command, moved};
 /// A cursor and the first line on the screen. Heights are those of the whole view.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct List {
-    /// Lines that always stand above the first one: the names of columns.
+    /// The number of fixed header lines.
     heads: usize,
     len: usize,
     cursor: usize,
@@ -18,7 +18,7 @@ impl List {
         Self { heads, ..Self::default() }
     }
 
-    /// Moves as a key asks for. Whether it was one that moves.
+    /// Handles a movement. Returns false for other commands.
     pub(super) fn go(&mut self, command: Command, height: usize) -> bool {
         let by = match command {
             Command::NextHit => Some(1),
@@ -29,7 +29,7 @@ impl List {
         by.is_some()
     }
 
-    /// The chosen line.
+    /// The selected line.
     pub(super) fn cursor(&self) -> usize {
         self.cursor
     }
@@ -43,23 +43,23 @@ impl List {
         self.len
     }
 
-    /// Chooses a line, the last one when it is beyond.
+    /// Selects a line, the last one when it is beyond.
     pub(super) fn choose(&mut self, line: usize) {
         self.cursor = line.min(self.len.saturating_sub(1));
     }
 
-    /// Chooses a line and has the window begin with it.
+    /// Selects a line and has the window begin with it.
     pub(super) fn begin_at(&mut self, line: usize) {
         self.choose(line);
         self.top = self.cursor;
     }
 
-    /// Chooses another line by its distance.
+    /// Selects another line by its distance.
     pub(super) fn step(&mut self, by: isize) {
         self.choose(self.cursor.saturating_add_signed(by));
     }
 
-    /// Chooses a line by its place on the screen. Whether there is one.
+    /// Selects a line by its index on the screen. Returns whether there is one.
     pub(super) fn choose_line(&mut self, line: usize) -> bool {
         let below = line.checked_sub(self.heads);
         let line = below.map(|line| self.top.saturating_add(line));
@@ -82,13 +82,13 @@ impl List {
         self.top = self.top.saturating_sub(lines);
     }
 
-    /// So many lines came, or went, before the first one: what is seen stays.
+    /// Adjusts for lines added or removed above, so that the view does not jump.
     pub(super) fn shift(&mut self, by: isize) {
         self.cursor = self.cursor.saturating_add_signed(by);
         self.top = self.top.saturating_add_signed(by);
     }
 
-    /// There are so many lines, and so many fit on the screen: brings cursor and window inside.
+    /// Clamps the cursor and the window to a new length and height.
     pub(super) fn settle(&mut self, len: usize, height: usize) {
         let height = height.saturating_sub(self.heads);
         self.len = len;

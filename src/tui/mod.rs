@@ -1,9 +1,8 @@
 //! The full-screen browser.
 //!
-//! What happens goes one way: the terminal and work beside the screen send events, an event becomes an
-//! `Action` by one keymap, `Model::update` does it, and `frame` draws what is then there. Only `terminal`
-//! knows a terminal, so that everything else is tested without one. `docs/architecture.md` tells how a
-//! view is added.
+//! Data flows one way: the terminal and background tasks send events, the keymap turns them into an `Action`,
+//! `Model::update` applies it, and `frame` draws the result. Only `terminal` touches the terminal, so everything else
+//! is tested without one. See `docs/architecture.md` for how to add a view.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -63,7 +62,7 @@ pub use work::Watch;
 use work::Work;
 use world::{Given, Loaded};
 
-/// Reads the log with the state that is shown first, and again when asked to, and tells how far it is.
+/// Loads or reloads the log, reporting progress.
 pub type Load = dyn Fn(&Watch) -> Result<(Timeline, Stop), Error> + Send + Sync;
 
 /// What a path leads to.
@@ -81,57 +80,51 @@ impl fmt::Debug for Opening {
     }
 }
 
-/// What is on the screen, for commands that tell of the same.
+/// The state on the screen, for commands to run against.
 #[derive(Clone, Debug)]
 pub struct Seen {
     pub state: Arc<State>,
     /// The offset of its last record, unless that is where the log ends.
     pub moment: Option<Offset>,
-    /// Whether secrets are shown.
     pub secrets: Secrets,
 }
 
 /// The commands of `kraftlens`, for the browser to run over the state that it shows. Their PATH is left out
 /// of the words everywhere.
 pub trait Commands: Send + Sync {
-    /// The words of a line. Nodes that do not begin with a slash are those of a directory of the tree, and
-    /// a command that names none is about that directory.
+    /// Splits a line into arguments, resolving relative tree paths against `directory`.
     fn words(&self, line: &str, directory: &str) -> Vec<String>;
 
-    /// Whether there is a command of this name.
     fn has(&self, name: &str) -> bool;
 
-    /// What a line, as far as it was typed, may go on with.
+    /// Completes a partly typed line.
     fn complete(&self, seen: &Seen, directory: &str, line: &str) -> Completion;
 
-    /// The words behind the name of the program with which another run tells the same.
+    /// The arguments that give the same output outside the browser.
     fn outside(&self, seen: &Seen, words: &[String]) -> Vec<String>;
 
-    /// What a command prints, results and complaints, safe for a terminal. It ends early when nobody waits
-    /// for it any more.
+    /// Runs a command and returns its escaped stdout and stderr. Stops early if canceled.
     fn run(&self, seen: &Seen, words: &[String], watch: &Watch) -> String;
 }
 
-/// What may stand in place of the end of a line.
+/// Possible replacements for the end of a line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Completion {
-    /// The byte from which on the line is replaced.
+    /// The byte at which the replacement starts.
     pub from: usize,
-    /// What is shown, and what takes the place.
+    /// Display text and replacement.
     pub list: Vec<(String, String)>,
 }
 
-/// How the browser shows what it reads.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
     /// Whether secrets may be shown: they are masked at first, and a key shows them.
     pub secrets: Secrets,
     pub theme: Theme,
-    /// How files are read, where several nodes are to be chosen from.
+    /// How files are read, where several nodes are to be selected from.
     pub reading: log::Options,
 }
 
-/// How the browser was left.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Left {
     /// The number of the signal that asked for it, if one did: whoever sent it expects the process to end
@@ -148,7 +141,7 @@ pub enum Failure {
     Load(Error),
     /// The terminal could not be used.
     Terminal(std::io::Error),
-    /// The reader panicked, with its words.
+    /// The reader panicked, with its message.
     Panicked(String),
 }
 
@@ -177,7 +170,6 @@ impl From<std::io::Error> for Failure {
     }
 }
 
-/// Something that happened.
 #[derive(Debug)]
 enum Event {
     Key(Key),
@@ -187,14 +179,14 @@ enum Event {
     Opened(Box<Loaded>, Opening),
     /// A task is done.
     Worked,
-    /// A thread beside the screen panicked.
+    /// A thread in the background panicked.
     Panicked,
     /// Text that came at once, not key by key.
     Paste(String),
     /// The process was asked to stop for a while.
     #[cfg(unix)]
     Stop,
-    /// The process was stopped and goes on.
+    /// The process was resumed.
     #[cfg(unix)]
     Continued,
     /// The process was asked to end by a signal.
@@ -225,7 +217,7 @@ pub fn run(path: &Path, open: &dyn Fn(&Path) -> Opening, options: Options) -> Re
     #[cfg(unix)]
     signals::listen(sender.clone())?;
     let mut next = match events.recv_timeout(BEFORE_FIRST_FRAME) {
-        // A path that cannot be read is told on the shell's own screen.
+        // Report an unreadable path before taking over the screen.
         Ok(Event::Read(Err(error))) if several(&error).is_none() => return Err(Failure::Load(error)),
         #[cfg(unix)]
         Ok(Event::End(signal)) => {
@@ -274,7 +266,7 @@ pub fn run(path: &Path, open: &dyn Fn(&Path) -> Opening, options: Options) -> Re
                     return Ok(Left { signal, copied });
                 }
             }
-            // What has come in meanwhile is done before the next frame, as far as that can wait.
+            // Handle queued events before drawing the next frame.
             next = match BEFORE_FRAME.checked_sub(asked.elapsed()) {
                 Some(left) if model.is_busy() => events.recv_timeout(left).ok(),
                 Some(_) => events.try_recv().ok(),
@@ -384,7 +376,7 @@ fn why(error: &Error) -> String {
     }
 }
 
-/// Types a text where one is asked for. Elsewhere it would do whatever its letters are bound to.
+/// Pastes into the open prompt. Without one the text is dropped, because it would trigger key bindings.
 fn paste(model: &mut Model, text: &str) {
     for c in text.chars().filter(|c| !c.is_control()) {
         if let Some(action @ Action::Type(_)) = model.action(Key::Char(c)) {
@@ -393,7 +385,7 @@ fn paste(model: &mut Model, text: &str) {
     }
 }
 
-/// Reads beside the screen.
+/// Reads in the background.
 fn read(load: Arc<Load>, watch: Watch, events: Sender<Event>) {
     std::thread::spawn(move || {
         let reading = || load(&watch).map(|(timeline, stop)| Box::new(Loaded::first(timeline, stop)));
@@ -406,7 +398,7 @@ fn read(load: Arc<Load>, watch: Watch, events: Sender<Event>) {
     });
 }
 
-/// Reads another path beside the screen.
+/// Reads another path in the background.
 fn read_other(opening: Opening, events: Sender<Event>) {
     std::thread::spawn(move || {
         let reading = || (opening.load)(&Watch::default());
@@ -448,7 +440,6 @@ fn file_sizes(path: &Path) -> Vec<(String, u64)> {
     sizes
 }
 
-/// The last part of a path.
 fn file_name(path: &Path) -> String {
     let name = path.file_name().unwrap_or(path.as_os_str());
     name.to_string_lossy().into_owned()

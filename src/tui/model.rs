@@ -42,18 +42,18 @@ pub(super) enum Action {
     Resize(u16, u16),
     /// The state was read, or why it was not.
     Loaded(Box<Result<Loaded, String>>),
-    /// Work beside the screen is done: a view finds its answer.
+    /// A background task finished.
     Worked,
 }
 
-/// What is to be done outside the model.
+/// A side effect for the event loop to perform.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Effect {
     /// Leave.
     Quit,
-    /// Read the files beside the screen.
+    /// Read the files in the background.
     Load,
-    /// Read another path beside the screen.
+    /// Read another path in the background.
     Open(PathBuf),
     /// Give the terminal back until the process is continued.
     Suspend,
@@ -61,7 +61,7 @@ pub(super) enum Effect {
     Copy,
 }
 
-/// The pane that has the keys.
+/// The focused pane.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Focus {
     View,
@@ -81,7 +81,7 @@ pub(super) enum Mode {
         line: LineEditor,
         /// What may be typed, what Tab found, or what is wrong, escaped.
         hint: Option<String>,
-        /// How many lines back the one is that was taken up again.
+        /// The position in the input history.
         back: usize,
     },
     /// The help, from a line on: the keys that work here, or all of them.
@@ -89,11 +89,10 @@ pub(super) enum Mode {
         top: usize,
         all: bool,
     },
-    /// One of several things is being chosen.
+    /// One of several things is being selected.
     Menu(Menu),
 }
 
-/// Things to choose from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Menu {
     pub(super) title: &'static str,
@@ -130,28 +129,27 @@ pub(super) enum Content {
     Ready(Box<Browser>),
 }
 
-/// What is on the screen.
 #[derive(Debug)]
 pub(super) struct Model {
     pub(super) content: Content,
     pub(super) mode: Mode,
-    /// Said until the next key, escaped.
+    /// Shown until the next key, escaped.
     pub(super) message: Option<String>,
     /// Columns and rows.
     pub(super) size: (u16, u16),
     given: Given,
     /// Whether files are read while others are on the screen.
     pub(super) reloading: bool,
-    /// The nodes that were found below a path, and whether one of them is being chosen.
+    /// The nodes that were found below a path, and whether one of them is being selected.
     pub(super) nodes: Option<Nodes>,
     pub(super) is_choosing: bool,
     /// What is found for a line at `:`.
     pub(super) finder: Finder,
     /// What was copied, escaped.
     pub(super) copied: Vec<String>,
-    /// What was typed at `:`, the last one last.
+    /// The input history of `:`, oldest first.
     pub(super) lines: Vec<String>,
-    /// Keys that were pressed while there was nothing to press them for.
+    /// Keys typed ahead while loading.
     early: Vec<Key>,
 }
 
@@ -177,7 +175,7 @@ impl Model {
         }
     }
 
-    /// Has one of several nodes chosen.
+    /// Shows the table of nodes.
     pub(super) fn choose_from(&mut self, nodes: Nodes) {
         self.nodes = Some(nodes);
         self.is_choosing = true;
@@ -186,7 +184,7 @@ impl Model {
         self.settle();
     }
 
-    /// Does what a key means, or keeps it until what it is about has been read.
+    /// Handles a key, or queues it until the data is loaded.
     pub(super) fn press(&mut self, key: Key) -> Option<Effect> {
         let action = self.action(key);
         let command = match &action {
@@ -203,7 +201,7 @@ impl Model {
                     || !self.has_rows() && command.is_some_and(is_about_rows)
                     || self.is_on_the_way() && is_for_here
             }
-            // What is chosen is a row for all that was typed, not one that was found for less of it.
+            // Wait for the results of the full input, not of a prefix.
             Mode::Filter { .. } => {
                 use Command::{Accept, NextHit, PreviousHit};
                 let chooses = matches!(command, Some(Accept | NextHit | PreviousHit));
@@ -219,7 +217,7 @@ impl Model {
         // There is no prompt on the screen yet that it could drop.
         let is_loading = matches!(self.content, Content::Loading(_));
         match &action {
-            // It takes back what was pressed so far.
+            // Discard the queued keys.
             Some(Action::Do(Command::Back | Command::Cancel)) => {
                 self.early.clear();
                 return self.update(action?);
@@ -254,7 +252,7 @@ impl Model {
         }
     }
 
-    /// Whether something on the screen waits for work beside it.
+    /// Whether something on the screen waits for a background task.
     pub(super) fn is_busy(&self) -> bool {
         if self.is_choosing {
             return self.reloading || self.nodes.as_ref().is_some_and(Nodes::is_busy);
@@ -310,7 +308,7 @@ impl Model {
         early.fold(effect, |effect, key| effect.or(self.press(key)))
     }
 
-    /// Whether another moment is being gone to.
+    /// Whether a time move is in progress.
     fn is_on_the_way(&self) -> bool {
         match &self.content {
             Content::Ready(browser) => browser.time.busy().is_some(),
@@ -318,7 +316,7 @@ impl Model {
         }
     }
 
-    /// Whether the view on the screen has what keys move in.
+    /// Whether the current view has loaded its rows.
     fn has_rows(&self) -> bool {
         match &self.content {
             Content::Ready(browser) => browser.view().is_none_or(View::has_rows),
@@ -369,7 +367,7 @@ impl Model {
                 browser.time.is_shown |= browser.world.mark.is_some();
                 world.mark = browser.world.mark.take();
                 browser.renew(world);
-                // The rows are others now: there is no row to come back to.
+                // The rows have changed, so the old selection is gone.
                 if let Mode::Filter { .. } = self.mode {
                     self.mode = Mode::Panes;
                 }
@@ -378,7 +376,7 @@ impl Model {
         }
     }
 
-    /// Shows another path, from the same places as far as there are such.
+    /// Switches to another path, keeping positions where possible.
     pub(super) fn opened(&mut self, loaded: Loaded, commands: Arc<dyn Commands>) {
         self.given.commands = commands;
         self.is_choosing = false;
@@ -434,7 +432,7 @@ impl Model {
         }
     }
 
-    /// Does what was chosen from a menu.
+    /// Does what was selected from a menu.
     fn take_from_menu(&mut self) {
         let Mode::Menu(menu) = std::mem::replace(&mut self.mode, Mode::Panes) else {
             return;

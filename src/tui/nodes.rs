@@ -1,5 +1,4 @@
-//! The nodes that were found below a path, to choose one from. What is to be said of each is read beside the screen,
-//! one after the other.
+//! The table of nodes below a path. They are diagnosed one by one in the background.
 
 use super::keys::Command;
 use super::line::LineEditor;
@@ -23,7 +22,7 @@ use ratatui::layout::Rect;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The columns, and what each takes at most.
+/// The columns and their maximum widths.
 const COLUMNS: [(&str, usize); 5] =
     [("directory", 32), ("node", 19), ("cluster", 10), ("last record", 19), ("problems", 200)];
 
@@ -34,20 +33,19 @@ struct Row {
     cells: Vec<String>,
 }
 
-/// What the copies are to each other, in a sentence.
+/// The result of comparing the copies, in a sentence.
 type Verdict = (Option<Severity>, String);
 
-/// The nodes on the screen.
 #[derive(Debug)]
 pub(super) struct Nodes {
     folders: Vec<PathBuf>,
-    /// What they have in common.
+    /// Their common parent directory.
     above: PathBuf,
     /// One for each of them: its name, and what is known once it was read.
     rows: Vec<Row>,
     read: usize,
     task: Option<Task<Row>>,
-    /// What they are to each other: read when each of them is known.
+    /// The comparison, which starts once every node has been read.
     verdict: Option<Task<Verdict>>,
     said: Option<Verdict>,
     lines: Sifted,
@@ -72,7 +70,7 @@ impl Nodes {
         &mut self.lines.list
     }
 
-    /// Leaves the nodes that have a text.
+    /// Keeps the nodes that contain a text.
     pub(super) fn set_filter(&mut self, text: &str) {
         text.clone_into(&mut self.lines.filter);
         self.sift();
@@ -86,7 +84,7 @@ impl Nodes {
         self.task.is_some() || self.verdict.is_some()
     }
 
-    /// Takes what was read, and goes on with the next one.
+    /// Collects finished rows, and starts the next task.
     pub(super) fn settle(&mut self, work: &Work, height: usize) {
         loop {
             if let Some(known) = answer(&mut self.task)
@@ -136,7 +134,7 @@ impl Nodes {
     }
 }
 
-/// A directory without what all of them have.
+/// A directory relative to the common parent.
 fn name(above: &Path, folder: &Path) -> String {
     let below = folder.strip_prefix(above).unwrap_or(folder);
     let below = below.to_string_lossy();
@@ -144,7 +142,7 @@ fn name(above: &Path, folder: &Path) -> String {
 }
 
 impl Model {
-    /// Chooses a node to browse.
+    /// Selects a node to browse.
     pub(super) fn at_nodes(&mut self, command: Command) -> Option<Effect> {
         let nodes = self.nodes.as_mut()?;
         let height = usize::from(self.size.1).saturating_sub(2);
@@ -196,7 +194,7 @@ fn verdict(folders: &[PathBuf], options: &Options) -> Option<Verdict> {
     Some(Comparison::of(&paths, &states, options, false, is_partial).headline())
 }
 
-/// What is known of a copy. None when it was stopped.
+/// What is known of a copy. None if canceled.
 fn read(folder: &Path, options: &Options, watch: &Watch) -> Option<Row> {
     let log = match Log::open(folder, options) {
         Ok(log) => Arc::new(log),

@@ -12,7 +12,7 @@ pub(super) struct Canvas<'a> {
     pub(super) buffer: &'a mut Buffer,
     pub(super) area: Rect,
     pub(super) theme: Theme,
-    /// Whether it has the keys.
+    /// Whether the pane has the focus.
     pub(super) focused: bool,
 }
 
@@ -29,12 +29,11 @@ impl Canvas<'_> {
         self.area.height.into()
     }
 
-    /// How a kind of text looks.
     pub(super) fn style(&self, role: Role) -> Style {
         self.theme.style(role)
     }
 
-    /// Lays the style of what is chosen over a line.
+    /// Highlights a line as selected.
     pub(super) fn choose(&mut self, line: usize) {
         let line = u16::try_from(line).unwrap_or(u16::MAX);
         let y = self.area.y.saturating_add(line);
@@ -80,7 +79,7 @@ impl<'a> Pen<'a> {
         self.x = x;
     }
 
-    /// Writes into so many columns, to the right of them when asked, and moves on behind them.
+    /// Writes a fixed-width cell, optionally right-aligned.
     pub(super) fn write_cell(&mut self, text: &str, width: usize, right: bool, style: Style) {
         let width = width.min(self.left());
         let text = cut(text, width);
@@ -94,7 +93,6 @@ impl<'a> Pen<'a> {
         }
     }
 
-    /// Moves on by some columns.
     pub(super) fn skip(&mut self, columns: usize) {
         let columns = columns.min(self.left());
         self.x = self.x.saturating_add(u16::try_from(columns).unwrap_or(0));

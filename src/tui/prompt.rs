@@ -147,7 +147,7 @@ impl Model {
 }
 
 impl Browser {
-    /// Goes to what was found. What is to be said of it.
+    /// Goes to a search result. Returns a status message.
     fn go_to(&mut self, found: Found) -> Option<String> {
         match found {
             Found::View(id) => self.show(id),

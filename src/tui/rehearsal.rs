@@ -1,5 +1,4 @@
-//! Browsing without a terminal: by keys, for whoever measures, and by events that are made of bytes, for
-//! random keys and fuzzing.
+//! Drives the browser without a terminal, for benchmarks, random walks and fuzzing.
 
 use super::keys::{BINDINGS, Key};
 use super::model::{Action, Content, Model, Reading};
@@ -50,7 +49,7 @@ fn given() -> Given {
     Given { secrets: Secrets::Masked, may_reveal: true, work: Work::AtOnce, commands: Arc::new(Echo), now: None }
 }
 
-/// The keys that a text stands for: characters as they are, others by name in angle brackets.
+/// Parses keys: literal characters, and named keys in angle brackets.
 pub(super) fn keys_of(text: &str) -> Vec<Key> {
     const NAMED: [(&str, Key); 9] = [
         ("<Enter>", Key::Enter),
@@ -75,8 +74,7 @@ pub(super) fn keys_of(text: &str) -> Vec<Key> {
     keys
 }
 
-/// A browser on a screen of 120 columns and 40 rows that nobody sees. What a key asks for is there when
-/// [`Rehearsal::press`] returns, however long it takes.
+/// A headless browser of 120x40. [`Rehearsal::press`] waits for all work to finish.
 #[derive(Debug)]
 pub struct Rehearsal {
     model: Model,
@@ -89,7 +87,7 @@ impl Rehearsal {
         Self::of(Loaded::new(state))
     }
 
-    /// The browser over a log and the state that it was opened at, with all its other moments in reach.
+    /// A browser with time travel.
     pub fn through_time(timeline: Timeline, stop: Stop) -> Self {
         Self::of(Loaded::first(timeline, stop))
     }
@@ -103,8 +101,7 @@ impl Rehearsal {
         Self { model, screen }
     }
 
-    /// Presses keys: characters as they stand, others by name in angle brackets, as `<Enter>`. The screen
-    /// that is then there.
+    /// Presses keys, such as `2j<Enter>`, and returns the screen.
     pub fn press(&mut self, keys: &str) -> String {
         for key in keys_of(keys) {
             if let Some(action) = self.model.action(key) {
@@ -118,7 +115,7 @@ impl Rehearsal {
     }
 }
 
-/// Browses states by events that the bytes stand for, and draws what is then there.
+/// Decodes bytes into events, applies them and draws the result.
 ///
 /// # Panics
 /// When the browser does, draws outside its screen, or has its cursor where nobody sees it.
@@ -136,7 +133,7 @@ pub fn rehearse(states: &[Arc<State>], script: &[u8]) {
             18..24 => {
                 Some(Action::Wheel { column: next(130), row: next(45), by: isize::from(what).saturating_sub(20) })
             }
-            // Each is judged anew, which takes as long as a hundred keys.
+            // Each is diagnosed again, which takes as long as a hundred keys.
             24 => {
                 let loaded = states.get(usize::from(next(8))).or(states.first());
                 loaded.map(|loaded| Action::Loaded(Box::new(Ok(loaded.clone()))))

@@ -5,7 +5,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Id, Value};
 use crate::tree::{Node, TopicsBy};
 
-/// What belongs to a node, by what it is to it. Raw.
+/// The related nodes, each with an unescaped label.
 pub(super) fn related(node: &Node, world: &World) -> Vec<(String, Node)> {
     let image = world.state.image();
     let tree = world.tree();

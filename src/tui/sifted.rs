@@ -1,4 +1,4 @@
-//! The lines of a table that a filter leaves, and the cursor in them.
+//! The filtered lines of a table, and the cursor.
 
 use super::list::List;
 
@@ -6,7 +6,7 @@ use super::list::List;
 pub(super) struct Sifted {
     /// What is looked for.
     pub(super) filter: String,
-    /// The places of the lines among all.
+    /// The indexes of the matching lines.
     shown: Vec<usize>,
     pub(super) list: List,
 }
@@ -17,7 +17,7 @@ impl Sifted {
         Self { filter: String::new(), shown: Vec::new(), list: List::under(heads) }
     }
 
-    /// Takes those of all lines that have the filter in a cell. The chosen one stays chosen while it is there.
+    /// Applies the filter, keeping the selection if it still matches.
     pub(super) fn sift<'c>(&mut self, all: impl Iterator<Item = &'c [String]>) {
         let before = self.chosen();
         let wanted = self.filter.to_lowercase();
@@ -29,19 +29,19 @@ impl Sifted {
         }
     }
 
-    /// Chooses the first line whose place passes a test. Whether there is one.
+    /// Selects the first line whose place passes a test. Returns whether there is one.
     pub(super) fn choose(&mut self, test: impl Fn(usize) -> bool) -> bool {
         let found = self.shown.iter().position(|at| test(*at));
         self.list.choose(found.unwrap_or(self.list.cursor()));
         found.is_some()
     }
 
-    /// The place of the chosen line.
+    /// The position of the selected line.
     pub(super) fn chosen(&self) -> Option<usize> {
         self.shown.get(self.list.cursor()).copied()
     }
 
-    /// The places of the lines that are on the screen.
+    /// The positions of the lines that are on the screen.
     pub(super) fn on_screen(&self, height: usize) -> impl Iterator<Item = usize> {
         self.shown.iter().skip(self.list.top()).take(height).copied()
     }

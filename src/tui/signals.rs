@@ -1,7 +1,7 @@
-//! What the system asks of the browser: to end, to stop, to go on.
+//! Signals: terminate, suspend and resume.
 //!
-//! The thread of the screen does it, between two frames. When it does not get to it in time, the process
-//! ends all the same, with the screen given back.
+//! The UI thread handles them between frames. If it does not respond in time, the terminal is restored and the process
+//! exits anyway.
 
 use super::{Event, terminal};
 use signal_hook::consts::{SIGCONT, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP};
@@ -37,8 +37,7 @@ pub(super) fn listen(events: Sender<Event>) -> io::Result<()> {
     Ok(())
 }
 
-/// Stops the processes of this job, as Ctrl-Z does elsewhere, and returns when they go on. Where nobody
-/// could make them go on again, the system does not stop them.
+/// Suspends the process group, like Ctrl-Z, and returns when it is resumed. An orphaned group is not suspended.
 #[expect(unsafe_code, reason = "the default action of a signal cannot be had otherwise")]
 pub(super) fn stop() {
     // SAFETY: all pointers are to locals of the type that is wanted, zeros are a valid `sigaction`, and
@@ -46,7 +45,7 @@ pub(super) fn stop() {
     unsafe {
         let mut action: libc::sigaction = std::mem::zeroed();
         let mut usual: libc::sigaction = std::mem::zeroed();
-        // The others of the job first: this process would stop before it has told them.
+        // Signal the others first, before this process stops.
         action.sa_sigaction = libc::SIG_IGN;
         if libc::sigaction(SIGTSTP, &raw const action, &raw mut usual) != 0 {
             return;

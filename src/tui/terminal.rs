@@ -30,7 +30,7 @@ pub(super) struct Screen(Terminal<CrosstermBackend<Stdout>>);
 impl Screen {
     /// Takes the screen.
     pub(super) fn take() -> io::Result<Self> {
-        // The theme has weighed NO_COLOR already.
+        // The theme has handled NO_COLOR already.
         style::force_color_output(true);
         enter()?;
         let terminal = Terminal::new(CrosstermBackend::new(io::stdout()));
@@ -79,7 +79,7 @@ impl Screen {
         Ok(())
     }
 
-    /// Takes the screen once more: whoever had it meanwhile may have left anything.
+    /// Sets up the screen again after a suspend.
     pub(super) fn take_again(&mut self) -> io::Result<()> {
         // Else the terminal counts as raw already.
         let _ = terminal::disable_raw_mode();
@@ -91,12 +91,11 @@ impl Screen {
     }
 }
 
-/// What threads beside the screen said when they panicked.
+/// Panic messages of background threads.
 static PANICS: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
-/// Gives the screen back before a panic of this thread says its words. Other threads keep theirs for
-/// [`panics`]: they cannot write while this one holds the standard streams, and the screen is not
-/// theirs.
+/// Restores the terminal before this thread's panic message is printed. Other threads save theirs for [`panics`],
+/// because they cannot write to the screen.
 pub(super) fn guard_panics() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
@@ -113,7 +112,7 @@ pub(super) fn guard_panics() {
     });
 }
 
-/// What threads beside the screen said when they panicked.
+/// Panic messages of background threads.
 pub(super) fn panics() -> String {
     PANICS.lock().map_or_else(|_| String::new(), |said| said.join("; "))
 }
@@ -128,11 +127,11 @@ impl Drop for Screen {
 static TAKEN: AtomicBool = AtomicBool::new(false);
 /// Whether a frame is on its way to the terminal.
 static DRAWS: AtomicBool = AtomicBool::new(false);
-/// Whether there is to be no other.
+/// Whether drawing has stopped permanently.
 static ENDED: AtomicBool = AtomicBool::new(false);
 
-/// Has no other frame drawn, and waits a moment for one that is on its way: its rest would come behind what is
-/// said next. A signal handler may call this, also on the thread that draws.
+/// Stops drawing, and waits briefly for a frame in flight so that it cannot garble the next message. Safe in a signal
+/// handler, even on the drawing thread.
 #[cfg(unix)]
 pub(crate) fn end_frames() {
     ENDED.store(true, Ordering::SeqCst);
@@ -162,15 +161,14 @@ fn enter() -> io::Result<()> {
     entered
 }
 
-/// Gives the screen back. There is nobody left to tell of an error.
+/// Restores the terminal, ignoring errors.
 fn restore() {
     let _ = io::stdout().flush();
     give_back();
 }
 
-/// Gives the screen back if it is taken, and tells whether it was. Nobody who writes to it is waited for:
-/// a signal handler may call this. Only `tcsetattr` stands behind a lock, which is held while the screen
-/// changes hands.
+/// Restores the terminal if needed, and returns whether it was. Safe in a signal handler: only `tcsetattr` takes a
+/// lock, which is otherwise held just while the mode changes.
 #[cfg(unix)]
 pub(crate) fn give_back() -> bool {
     use std::os::fd::AsFd as _;
@@ -188,7 +186,7 @@ pub(crate) fn give_back() -> bool {
     true
 }
 
-/// Gives the screen back if it is taken, and tells whether it was.
+/// Restores the terminal if needed, and returns whether it was.
 #[cfg(not(unix))]
 pub(crate) fn give_back() -> bool {
     let taken = TAKEN.swap(false, Ordering::SeqCst);
@@ -264,7 +262,7 @@ fn key_of(key: KeyEvent) -> Option<Key> {
     })
 }
 
-/// Remembers the last click, for the terminal does not tell double ones.
+/// Detects double clicks, which terminals do not report.
 #[derive(Default)]
 struct Clicks(Option<(Instant, u16, u16)>);
 

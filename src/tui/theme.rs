@@ -1,9 +1,9 @@
-//! What each kind of text looks like. Nothing is told by a colour alone: signs, words and weight say it too.
+//! Text styles. Color is never the only cue: symbols, words and weight carry the same meaning.
 
 use crate::tree::Sign;
 use ratatui::style::{Color, Modifier, Style};
 
-/// The colours of the browser: the terminal's own, which its user has made readable.
+/// The colors of the browser: the terminal's own, which its user has made readable.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Theme {
     #[default]
@@ -12,7 +12,6 @@ pub enum Theme {
     Plain,
 }
 
-/// What a piece of text is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
     Text,
@@ -32,7 +31,7 @@ pub(super) enum Role {
 }
 
 impl Sign {
-    /// One column wide, so that it is seen without colours too.
+    /// One column wide, so that it is seen without colors too.
     pub(super) fn glyph(self) -> &'static str {
         match self {
             Self::Good => "✓",
@@ -53,8 +52,7 @@ impl Sign {
 }
 
 impl Theme {
-    /// The style of a piece of text. Terminals come with a yellow, a cyan and a green that vanish on white and a blue
-    /// that vanishes on black, so that no words but good ones depend on these.
+    /// Default yellow, cyan and green are hard to read on white, and blue on black, so no warning uses them.
     pub(super) fn style(self, role: Role) -> Style {
         let (colour, modifier) = match role {
             Role::Text => (None, Modifier::empty()),
@@ -73,7 +71,7 @@ impl Theme {
         }
     }
 
-    /// What is laid over the chosen row.
+    /// The style of the selected row.
     pub(super) fn chosen(self, focused: bool) -> Style {
         let style = Style::new().fg(Color::Reset).remove_modifier(Modifier::DIM);
         match focused {

@@ -1,4 +1,4 @@
-//! The moment that is looked at, what happened there, and the ways to other moments.
+//! Time travel: the current position in the log, and moving to another.
 
 use super::told::{Told, steps};
 use super::work::{Task, Watch, Work, answer};
@@ -23,10 +23,10 @@ pub(super) fn ago(time: Timestamp, now: Timestamp) -> Option<String> {
     })
 }
 
-/// A timeline that work beside the screen can use.
+/// A timeline that background work can use.
 pub(super) type SharedTimeline = Arc<Mutex<Timeline>>;
 
-/// The most changes of one step that are told one by one.
+/// The most changes of one step that are listed.
 const TOLD: usize = 1000;
 
 /// A way to another moment.
@@ -40,7 +40,7 @@ pub(super) enum Move {
     Healthy,
 }
 
-/// Where a state stands in its log, and what happened there.
+/// The position of a state in its log, and what happened there.
 #[derive(Clone, Debug)]
 pub(super) struct Here {
     pub(super) offset: Offset,
@@ -49,7 +49,7 @@ pub(super) struct Here {
     /// When the record there was written, and who led then.
     pub(super) time: Option<Timestamp>,
     pub(super) leader: Option<NodeId>,
-    /// What the last step to it changed, the first of it.
+    /// The first changes of the last step.
     pub(super) told: Arc<Vec<Told>>,
     /// How many changes that were.
     pub(super) all: usize,
@@ -72,7 +72,7 @@ impl Here {
         let changes = &stop.effects.changes;
         let told = steps(&stop.state, changes, TOLD);
         let mut records = batch.into_iter().flat_map(|batch| batch.records());
-        // Of several records that one is named whose change is told.
+        // Name the record whose change is shown.
         let record = told.first().and_then(Told::record).or_else(|| {
             let here = |record: &Record<'_>| record.offset() == stop.offset;
             records.find_map(|record| Some(record.ok().filter(here)?.reference()))
@@ -115,7 +115,7 @@ impl Here {
     }
 }
 
-/// A moment that others are held against.
+/// The point in time that diffs compare with.
 #[derive(Clone, Debug)]
 pub(super) struct Mark {
     pub(super) state: Arc<State>,
@@ -136,9 +136,9 @@ type Arrival = Result<Loaded, String>;
 enum News {
     /// Something changed.
     Changed(Box<Loaded>),
-    /// The node cut its log, or has another in its place: its state, and the offsets that it spans.
+    /// The log was truncated or replaced: the new state and offset range.
     Other(Box<Loaded>, Diverged, (Offset, Offset)),
-    /// Records that say nothing: only the end is another one.
+    /// Only NoOp records were added.
     Idle(Arc<State>, Here),
     /// The log cannot be read, for a reason: perhaps it is being replaced.
     Away(String),
@@ -196,36 +196,36 @@ impl TimeBar {
         }
     }
 
-    /// Sets out for another moment. What is still under way is given up, and goes on as a part of this.
+    /// Starts a move. An unfinished move is canceled and merged into this one.
     pub(super) fn go(&mut self, to: Move, work: &Work) {
         let Some(timeline) = self.timeline.clone() else {
             return;
         };
         self.is_shown = true;
-        // Whoever looks elsewhere does not want to be taken back to the end.
+        // Moving stops following.
         self.following = None;
         self.moves.push(to);
         let (moves, from) = (self.moves.clone(), self.here.clone());
         self.task = None;
         self.task = Some(work.start(move |watch| {
-            // Whoever has it was given up, and hears of it at its next look.
+            // The task that holds the lock was canceled, and will release it soon.
             let mut timeline = timeline.lock().ok()?;
             travel(&mut timeline, &from, &moves, watch).transpose()
         }));
     }
 
-    /// How far the way is gone, in percent.
+    /// The progress of the move, in percent.
     pub(super) fn busy(&self) -> Option<usize> {
         self.task.as_ref().map(Task::percent)
     }
 
-    /// Gives up what is under way. Whether anything was.
+    /// Cancels the move. Returns whether there was one.
     pub(super) fn stay(&mut self) -> bool {
         self.moves.clear();
         self.task.take().is_some()
     }
 
-    /// Where one arrived, or what a node wrote, once.
+    /// Takes the result of a move, or newly written records.
     pub(super) fn arrived(&mut self, work: &Work) -> Option<Result<Arrived, String>> {
         if let Some(arrival) = answer(&mut self.task) {
             self.moves.clear();
@@ -247,7 +247,7 @@ impl TimeBar {
                 return Some(Err("the log is back; following again".to_owned()));
             }
             Ok(News::Changed(loaded)) => {
-                // What was there when it began is no news.
+                // Records that existed before following began are not new.
                 if loaded.here.offset > following.since.offset {
                     following.changes = following.changes.saturating_add(loaded.here.all);
                 }
@@ -255,7 +255,7 @@ impl TimeBar {
                 Arrived::At(loaded)
             }
             Ok(News::Other(mut loaded, parted, span)) => {
-                // Offsets of the one before mean nothing here.
+                // Offsets of the old log no longer apply.
                 self.span = span;
                 following.since = loaded.here.clone();
                 following.changes = 0;
@@ -282,7 +282,7 @@ impl TimeBar {
         Some(Ok(arrived))
     }
 
-    /// Shows what a node writes from now on, or does so no longer. What is to be said of it.
+    /// Toggles following. Returns a status message.
     pub(super) fn follow(&mut self, work: &Work) -> &'static str {
         if self.following.take().is_some() {
             return "no longer following";
@@ -294,7 +294,7 @@ impl TimeBar {
         "following the log; F stops"
     }
 
-    /// Looks what came, and goes on with that beside the screen.
+    /// Polls the log in the background.
     pub(super) fn watch_log(&mut self, work: &Work) {
         let (Some(timeline), Some(following)) = (self.timeline.clone(), &mut self.following) else {
             return;
@@ -304,7 +304,7 @@ impl TimeBar {
         following.task = Some(work.start(move |watch| {
             let words = |error: Error| escape(&error.to_string()).into_owned();
             loop {
-                // Whoever looks elsewhere must find it free.
+                // Release the lock so that a move can take it.
                 let (news, follows) = {
                     let mut timeline = timeline.lock().ok()?;
                     (wait(&mut timeline, at_end, watch), timeline.follows())
@@ -350,13 +350,13 @@ fn wait(timeline: &mut Timeline, at_end: bool, watch: &Watch) -> Result<Option<N
     Ok(stop.map(|stop| News::Changed(Box::new(Loaded::at(stop)))))
 }
 
-/// The first and the last offset in reach.
+/// The first and the last offset available.
 fn span(timeline: &Timeline) -> Option<(Offset, Offset)> {
     let first = timeline.reach().first()?.first;
     Some((first, timeline.last()?))
 }
 
-/// Goes all moves, and reads the state where they end. Nothing when it was given up.
+/// Applies all moves and loads the resulting state. None if canceled.
 fn travel(timeline: &mut Timeline, from: &Here, moves: &[Move], watch: &Watch) -> Result<Option<Loaded>, String> {
     let (mut at, mut last) = (from.offset, Stride::Record);
     let (mut blocked, mut marked) = (None, None);
@@ -386,7 +386,7 @@ fn travel(timeline: &mut Timeline, from: &Here, moves: &[Move], watch: &Watch) -
                 last = Stride::Record;
                 let (begin, end) = text.split_once("..").unwrap_or(("", text));
                 if !begin.is_empty() {
-                    // A stretch that begins before the log does is meant as far as there is one.
+                    // Clamp a range to the start of the log.
                     let (begin, beyond) = when(timeline, from, begin, true)?;
                     marked = Some(begin);
                     said = beyond;
@@ -394,7 +394,7 @@ fn travel(timeline: &mut Timeline, from: &Here, moves: &[Move], watch: &Watch) -
                 let (end_offset, beyond) = when(timeline, from, end, false)?;
                 at = end_offset;
                 said = said.or(beyond);
-                // What a time is asked for is what happened, and that is seldom the last record before it.
+                // For a time, go to the last real change rather than the last record.
                 let is_time = end.contains([':', '-', '+']) || end.contains("day");
                 if is_time && let Some(told) = timeline.step(at.plus(1), Stride::Record, false, watch) {
                     at = told;
@@ -424,9 +424,8 @@ fn travel(timeline: &mut Timeline, from: &Here, moves: &[Move], watch: &Watch) -
     Ok(stop.map(|stop| Loaded { mark, said, ..Loaded::at(stop) }))
 }
 
-/// The offset of a moment as people write it, and what is to be said when the log does not go so far. It is
-/// led to the start of the log from earlier ones when that is wanted, or when the way was told and not the
-/// moment.
+/// Resolves a typed time to an offset, with a message if it is outside the log. Earlier times are clamped to the start
+/// on request, or if they are relative.
 fn when(
     timeline: &Timeline,
     from: &Here,
@@ -460,7 +459,7 @@ fn when(
     }
     let offset = timeline.resolve(moment);
     let offset = offset.map_err(|error| match error.kind() {
-        // Which path it is of is on the screen.
+        // The path is already on the screen.
         ErrorKind::OutOfReach(words) => words.clone(),
         _ => escape(&error.to_string()).into_owned(),
     })?;

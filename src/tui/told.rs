@@ -1,4 +1,4 @@
-//! Something that changed, as all screens tell it: on one line, and field by field.
+//! A changed object, formatted as one line or field by field.
 
 use crate::diff::{Action, Difference, Risk, differences_by};
 use crate::image::{Change, METADATA_VERSION, State};
@@ -9,7 +9,6 @@ use crate::text::escape;
 use crate::tree::Secrets;
 use std::sync::Arc;
 
-/// An object that changed.
 #[derive(Clone, Debug)]
 pub(super) struct Told {
     pub(super) action: Action,
@@ -45,7 +44,7 @@ fn words(action: Action) -> &'static str {
     }
 }
 
-/// What the records of a step did to the state that they led to, the first `most` of it.
+/// The first `most` changes made by the records of a step.
 pub(super) fn steps(state: &State, changes: &[(RecordRef, Change)], most: usize) -> Vec<Told> {
     let mut all = Vec::new();
     for (_, change) in changes {
@@ -73,11 +72,11 @@ impl Told {
 
     /// What happened to it on one line, escaped: the fields that matter first.
     pub(super) fn words(&self, secrets: Secrets) -> String {
-        // Its name stands before.
+        // The name is already in front.
         let all = || self.fields.iter().filter(|field| !field.is_nothing() && field.name != "name");
         let is_acl = self.path.starts_with("/image/acls/");
         let told: Vec<&FieldChange> = match (self.action, all().any(|field| !field.volatile)) {
-            // The id of an ACL tells nobody what is gone.
+            // An ACL's id does not say what was removed.
             (Action::Removed, _) if !is_acl => Vec::new(),
             (_, true) => all().filter(|field| !field.volatile).collect(),
             (_, false) => all().collect(),
@@ -109,7 +108,7 @@ impl Told {
         self.records[1]
     }
 
-    /// All that is known of it, with the records that set it in both states.
+    /// All fields, with the source record on each side.
     pub(super) fn facts(&self, before: Option<&State>, after: &State, secrets: Secrets) -> Fields {
         let mut facts = Fields::new().with("what", words(self.action));
         for risk in &self.risks {
@@ -163,7 +162,7 @@ pub(super) fn text(value: &Value, secrets: Secrets) -> String {
     }
 }
 
-/// What the detail pane tells of something that is no node of the tree.
+/// Details of something that is not a tree node.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct About {
     /// Where it is found, raw.
@@ -173,5 +172,5 @@ pub(super) struct About {
     pub(super) facts: Fields,
 }
 
-/// Shared, for views are asked for it after each key.
+/// Shared, because views are asked for it after every key.
 pub(super) type SharedAbout = Arc<About>;

@@ -1,8 +1,7 @@
-//! Work that may take longer than a frame runs beside the screen.
+//! Work that may take longer than a frame runs in the background.
 //!
-//! Whoever needs an answer starts a [`Task`] and keeps it; each `settle` looks whether it is there. A task
-//! that is dropped, because another key came, is cancelled: the work sees that at its next step. What is for
-//! a view that nobody looks at begins when somebody does.
+//! A view starts a [`Task`] and polls it in `settle`. Dropping the task cancels the work. Tasks of hidden views start
+//! when first polled.
 
 use super::Event;
 use std::panic::AssertUnwindSafe;
@@ -14,9 +13,9 @@ use std::time::Duration;
 /// Starts work.
 #[derive(Clone, Debug)]
 pub(super) enum Work {
-    /// On a thread of its own; the event loop is told when it is done.
+    /// On a thread of its own; the event loop is notified when it is done.
     Beside(Sender<Event>),
-    /// At once, where there is no screen: the answer is there when the task is.
+    /// Synchronously, for tests.
     AtOnce,
     /// When the answer is first looked for.
     Later(Box<Self>),
@@ -31,7 +30,7 @@ impl Work {
         }
     }
 
-    /// Waits for something outside to happen, for a while. Whether to look again: nobody waits where there is no screen.
+    /// Sleeps between polls. Returns false if there is no event loop to poll for.
     pub(super) fn pause(&self, time: Duration) -> bool {
         match self {
             Self::Beside(_) => {
@@ -88,7 +87,7 @@ impl std::fmt::Debug for Waiting {
     }
 }
 
-/// What work beside the screen tells while it runs, and is told.
+/// The progress and cancellation flag of a task.
 #[derive(Clone, Debug, Default)]
 pub struct Watch(Arc<Progress>);
 
@@ -100,13 +99,13 @@ struct Progress {
 }
 
 impl Watch {
-    /// So much there is to do.
+    /// Sets the total amount of work.
     pub fn expect(&self, all: usize) {
         self.0.done.store(0, Ordering::Relaxed);
         self.0.all.store(all, Ordering::Relaxed);
     }
 
-    /// So much more is done. Whether to go on: the answer may not be wanted any more.
+    /// Reports progress. Returns false if the task was canceled.
     #[allow(clippy::must_use_candidate, reason = "not all work can stop half-way")]
     pub fn go_on(&self, more: usize) -> bool {
         self.0.done.fetch_add(more, Ordering::Relaxed);

@@ -1,4 +1,4 @@
-//! The state that is looked at, with what all views ask of it.
+//! The current state, and what the views share.
 
 use super::judged::Judged;
 use super::time::{Here, Mark, SharedTimeline};
@@ -13,18 +13,17 @@ use crate::tree::{Node, Note, Secrets, Sign, TopicsBy, Tree};
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, OnceLock};
 
-/// A state that has been read.
 #[derive(Clone, Debug)]
 pub(super) struct Loaded {
     pub(super) state: Arc<State>,
-    /// Where it stands in its log.
+    /// Its position in the log.
     pub(super) here: Here,
     /// The nodes that the last step to it changed, and those above them.
     pub(super) changed: Arc<HashSet<Node>>,
     /// A mark that was set on the way.
     pub(super) mark: Option<Mark>,
     pub(super) said: Option<&'static str>,
-    /// What leads to other moments, when it was read first.
+    /// The timeline; set only on the first load.
     pub(super) timeline: Option<(SharedTimeline, Options)>,
 }
 
@@ -55,10 +54,9 @@ impl Loaded {
     }
 }
 
-/// What is the same for every state that is looked at.
+/// What is the same for every state being shown.
 #[derive(Clone)]
 pub(super) struct Given {
-    /// Whether secrets are shown.
     pub(super) secrets: Secrets,
     /// Whether a key may show them.
     pub(super) may_reveal: bool,
@@ -66,7 +64,7 @@ pub(super) struct Given {
     pub(super) work: Work,
     /// Runs the commands of `kraftlens`.
     pub(super) commands: Arc<dyn Commands>,
-    /// What time it is, where ages are to be told.
+    /// The current time, if ages are shown.
     pub(super) now: Option<Timestamp>,
 }
 
@@ -80,19 +78,19 @@ impl std::fmt::Debug for Given {
 pub(super) struct World {
     pub(super) state: Arc<State>,
     pub(super) secrets: Secrets,
-    /// How the cluster is, once that is known.
+    /// The diagnosis, once it is ready.
     pub(super) judged: Option<Arc<Judged>>,
     /// Starts what may take longer than a frame.
     pub(super) work: Work,
     /// Runs the commands of `kraftlens`.
     pub(super) commands: Arc<dyn Commands>,
-    /// What time it is, where ages are to be told.
+    /// The current time, if ages are shown.
     pub(super) now: Option<Timestamp>,
-    /// Where it stands in its log.
+    /// Its position in the log.
     pub(super) here: Here,
     /// The nodes that the last step changed, and those above them.
     pub(super) changed: Arc<HashSet<Node>>,
-    /// The moment that others are held against.
+    /// The point in time that diffs compare with.
     pub(super) mark: Option<Mark>,
     /// How it was read: other paths are read so too.
     pub(super) options: Options,
@@ -155,7 +153,7 @@ impl World {
         self.here = here.clone();
     }
 
-    /// What commands are to tell of.
+    /// The state for commands to run against.
     pub(super) fn seen(&self) -> Seen {
         Seen {
             state: self.state.clone(),
@@ -170,12 +168,11 @@ impl World {
         note.sign.filter(|sign| !is_stopped || *sign == Sign::Decommissioned)
     }
 
-    /// The tree over the state.
     pub(super) fn tree(&self) -> Tree<'_> {
         Tree::new(&self.state, self.secrets)
     }
 
-    /// A node as people look for it: a topic by its name, where that leads to it.
+    /// Prefers a topic's by-name node to its by-id node.
     pub(super) fn familiar(&self, node: Node) -> Node {
         familiar(&self.state, node)
     }
@@ -185,8 +182,7 @@ impl World {
         self.sheets.get(kind as usize)?.get().cloned()
     }
 
-    /// Makes the table of a kind unless there is one: for a task, since topics have to be sorted and
-    /// what brokers carry to be counted.
+    /// Builds and caches the table of a kind. Slow, so call it from a task.
     pub(super) fn sheet_maker(&self, kind: Kind) -> impl Fn() -> Arc<Sheet> + Send + use<> {
         let (sheets, state, secrets) = (self.sheets.clone(), self.state.clone(), self.secrets);
         move || {
@@ -199,7 +195,6 @@ impl World {
     }
 }
 
-/// A node of a state as people look for it.
 pub(super) fn familiar(state: &State, node: Node) -> Node {
     let topics = state.image().topics();
     let named = |id| {
@@ -214,7 +209,7 @@ pub(super) fn familiar(state: &State, node: Node) -> Node {
 }
 
 self_cell::self_cell!(
-    /// A table that holds the state which it is of.
+    /// A table that owns its state.
     pub(super) struct Sheet {
         owner: Arc<State>,
         #[not_covariant]
@@ -225,7 +220,7 @@ self_cell::self_cell!(
 impl Sheet {
     fn of(state: Arc<State>, secrets: Secrets, kind: Kind) -> Self {
         let sheet = Self::new(state, |state| Table::new(state, kind, secrets == Secrets::Revealed));
-        // What several columns share is read by the first look: here nobody waits for it.
+        // Warm the shared caches here, off the UI thread.
         sheet.with_dependent(|_, table| {
             if let Some(object) = table.cursor().at(0) {
                 kind.fields().for_each(|field| drop(table.value(field, object)));

@@ -15,7 +15,7 @@ use serde::Serialize;
 struct Document<'a> {
     /// One for each PATH, or for each copy below the only one.
     copies: Vec<Copy>,
-    /// What several copies below one PATH have to do with each other; null otherwise.
+    /// How the copies below one PATH compare; null for a single copy.
     comparison: Option<&'a Comparison>,
 }
 
@@ -32,7 +32,7 @@ struct Copy {
     counts: Vec<Count>,
     /// How many problems the baseline accepted.
     accepted: u64,
-    /// What hinders a start first, then by severity.
+    /// Problems that prevent a start first, then by severity.
     problems: Vec<Problem>,
 }
 

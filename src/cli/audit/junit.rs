@@ -1,4 +1,4 @@
-//! `JUnit` XML: a test suite a path, a test case for each rule and for each kind of damage that was found.
+//! `JUnit` XML: one suite per path, one test case per rule and per kind of damage found.
 
 use super::Audited;
 use crate::audit::{Parameters, RULES};
@@ -46,7 +46,7 @@ fn case(code: Code, found: &[&Problem], failed: bool, out: &mut String) -> fmt::
     writeln!(out, "</testcase>")
 }
 
-/// Text as XML has it, in an element or an attribute.
+/// Text escaped for an XML element or attribute.
 struct Xml<'a>(&'a str);
 
 impl fmt::Display for Xml<'_> {

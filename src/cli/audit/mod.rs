@@ -34,7 +34,8 @@ use std::sync::Arc;
 
 /// Show what is wrong, causes first, and what to do
 ///
-/// A cluster that was shut down is judged by its state before that. `kraftlens explain CODE` says more about a problem.
+/// If the cluster was shut down, its state before the shutdown is checked. `kraftlens explain CODE` describes a problem
+/// in detail.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -42,27 +43,27 @@ Examples:
   kraftlens audit /var/lib/kafka --rule offline-partition,under-min-isr
   kraftlens audit /var/lib/kafka --baseline accepted.json -o sarif")]
 pub(crate) struct AuditArgs {
-    /// What to read: a directory, file or archive; several are judged each by itself
+    /// Directories, files or archives; each is checked separately
     #[arg(default_value = ".", hide_default_value = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
 
-    /// Show the records behind each problem, and what needs no action
+    /// Show the evidence for each problem, and info-level problems
     #[arg(long, short = 'v')]
     all: bool,
 
-    /// Only the problems with these codes
+    /// Report only these problems
     #[arg(long, value_name = "CODE,...", value_delimiter = ',')]
     rule: Vec<String>,
 
-    /// All but the problems with these codes
+    /// Do not report these problems
     #[arg(long, value_name = "CODE,...", value_delimiter = ',')]
     ignore: Vec<String>,
 
-    /// Leave out what this file accepts
+    /// Hide the problems listed in this file
     #[arg(long, value_name = "FILE")]
     baseline: Option<PathBuf>,
 
-    /// Write a file that accepts all problems of today
+    /// Save the current problems for use with --baseline
     #[arg(long, value_name = "FILE", conflicts_with = "baseline")]
     write_baseline: Option<PathBuf>,
 
@@ -70,11 +71,11 @@ pub(crate) struct AuditArgs {
     #[arg(long, value_enum, value_name = "SEVERITY", default_value_t = FailOn::Warning)]
     fail_on: FailOn,
 
-    /// The current time; without it that of the last record
+    /// Use this as the current time [default: time of the last record]
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     now: Option<Timestamp>,
 
-    /// The release that the controllers run, as 4.4
+    /// Kafka release of the controllers, such as 4.4
     #[arg(long, value_name = "RELEASE", value_parser = release)]
     release: Option<Release>,
 
@@ -89,7 +90,6 @@ pub(crate) struct AuditArgs {
     format: AuditFormat,
 }
 
-/// The formats of `audit`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum AuditFormat {
     /// Readable text; the layout may change
@@ -98,11 +98,10 @@ enum AuditFormat {
     Json,
     /// SARIF 2.1.0, for code scanning and the like
     Sarif,
-    /// `JUnit` XML: a test suite a PATH, a test case a rule
+    /// `JUnit` XML: one suite per PATH, one test case per rule
     Junit,
 }
 
-/// A copy and what was found there.
 struct Audited {
     path: PathBuf,
     audit: Audit,
@@ -124,7 +123,7 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
         }
     };
     match args.paths.as_slice() {
-        // At an earlier moment each copy ends somewhere else.
+        // With --at only one copy is read.
         [path] if common.at.is_none() => {
             let closed = copies::each(path, common, &mut take)?;
             closed_words(&closed).into_iter().for_each(|words| common.note(words));
@@ -132,7 +131,7 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
         [path] => take(path, Ok(common.open(path)?)),
         paths => paths.iter().for_each(|path| take(path, common.open(path))),
     }
-    // Several paths are judged each by itself.
+    // Several paths are checked separately.
     let comparison = (args.paths.len() == 1 && all.len() > 1).then(|| {
         let paths: Vec<String> = all.iter().map(|audited| audited.path.to_string_lossy().into_owned()).collect();
         let states: Vec<State> = all.iter().map(|audited| audited.audit.shown().clone()).collect();
@@ -140,7 +139,7 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
     });
     let alone = |at| Kin { copies: vec![at], compared: None };
     let clusters = comparison.as_ref().map_or_else(|| (0..all.len()).map(alone).collect(), Kin::of);
-    // Of the cluster the newest copy tells; what another one has of it was so once.
+    // Cluster problems come from the newest copy; in the others they may be out of date.
     for at in clusters.iter().flat_map(|cluster| cluster.copies.iter().skip(1)) {
         if let Some(audited) = all.get_mut(*at) {
             audited.audit.ruled.retain(is_of_copy);
@@ -149,7 +148,7 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
     if let Some(path) = &args.write_baseline {
         let baseline = Baseline::of(all.iter().map(|audited| &audited.audit)).to_json()?;
         let io = |error| Error::new(ErrorKind::Io(error), Place::file(path.as_path()));
-        // Whatever else is there may be the log itself.
+        // Never overwrite anything but a baseline: it could be the log.
         if path.exists() && (!path.is_file() || read_baseline(path).is_err()) {
             return Err(usage(format!("{} exists and is not a baseline: choose another name", path.display())));
         }
@@ -172,7 +171,7 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
     Ok(outcome)
 }
 
-/// How many causes are shown unless all are wanted.
+/// How many causes are shown without `--all`.
 const SHOWN: usize = 10;
 
 fn page(all: &[Audited], clusters: &[Kin], args: &AuditArgs, common: &Common) -> Page {
@@ -217,7 +216,7 @@ fn is_problem(severity: &Severity) -> bool {
     *severity > Severity::Info
 }
 
-/// The problems that one copy has or tells of.
+/// Adds the problems of one copy.
 fn of_copy(
     Audited { path, audit }: &Audited,
     diagnosis: &Diagnosis,
@@ -255,7 +254,7 @@ fn of_copy(
     accepted.into_iter().for_each(|words| page.line(words, Tone::Quiet));
 }
 
-/// The command that lists the partitions of a cause, where only the first of them are named.
+/// The command that lists all partitions of a cause, if the page names only some.
 fn list(cause: &Cause, audit: &Audit, path: &str, common: &Common) -> Option<String> {
     const NAMED: u64 = 3;
     let problem = &cause.problem;
@@ -268,14 +267,14 @@ fn list(cause: &Cause, audit: &Audit, path: &str, common: &Common) -> Option<Str
         _ => return None,
     };
     let mut words = vec!["list", "partitions", path, "--where", test];
-    // That before the shutdown is judged.
+    // The audit looked at the state before the shutdown.
     let before = audit.shutdown.as_ref().map(|(_, before)| before.image().provenance().offset.to_string());
     words.extend(before.iter().flat_map(|before| ["--at", before]));
     Some(common.hint(&words))
 }
 
 impl AuditArgs {
-    /// What to say where nothing was found and only a part was asked for.
+    /// Qualifies a clean result when rules were filtered or a baseline was used.
     fn none_of(&self, audit: &Audit) -> &'static str {
         match (self.rule.as_slice(), self.ignore.as_slice()) {
             ([_, ..], _) => " It has none of these problems.",
@@ -306,7 +305,7 @@ impl AuditArgs {
 }
 
 fn read_baseline(path: &Path) -> Result<Baseline> {
-    /// More than ten times what an audit with all that it keeps has.
+    /// More than ten times the largest baseline that an audit writes.
     const MOST: u64 = 64 << 20;
     let text = File::open(path).and_then(|file| std::io::read_to_string(file.take(MOST)));
     let text = text.map_err(|error| Error::io(error, path))?;
@@ -316,7 +315,7 @@ fn read_baseline(path: &Path) -> Result<Baseline> {
     })
 }
 
-/// Ids that are those of a problem.
+/// Rejects unknown problem codes.
 fn known(ids: &[String]) -> std::result::Result<BTreeSet<String>, Failure> {
     ids.iter().map(|id| explain::check(id).map(|()| id.clone())).collect()
 }

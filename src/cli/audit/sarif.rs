@@ -1,4 +1,4 @@
-//! SARIF 2.1.0: a run a path, its rules those of the problems.
+//! SARIF 2.1.0: one run per path.
 //!
 //! Written by hand: a few of its many objects are enough here, and the crate for it builds hundreds of types
 //! from the schema each time.
@@ -67,7 +67,7 @@ struct Outcome {
     level: &'static str,
     message: Message,
     locations: Vec<Location>,
-    /// `occurrenceCount`: how many objects it is true of, those that are not named included.
+    /// `occurrenceCount`: all affected objects, including those not listed.
     occurrence_count: u64,
 }
 
@@ -202,7 +202,7 @@ fn physical(place: &Place) -> Option<Physical> {
     })
 }
 
-/// A path as a reference of RFC 3986: all bytes that mean something there, or nothing, in percents.
+/// A path as a percent-encoded URI reference (RFC 3986).
 fn uri(path: &std::path::Path) -> String {
     let mut uri = String::new();
     for byte in path.as_os_str().as_encoded_bytes() {

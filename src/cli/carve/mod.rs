@@ -1,4 +1,4 @@
-//! `carve`: batches in bytes of which nothing else is known.
+//! `carve`: finds record batches in arbitrary bytes.
 
 mod output;
 mod page;
@@ -16,9 +16,9 @@ use std::path::PathBuf;
 
 /// Find batches in a damaged file or a disk image, and save them
 ///
-/// What has the shape of a batch and a right checksum is listed with its place, offsets, epoch and time. Batches that
-/// follow each other are a run. --out writes those of metadata logs into a segment that Kafka and kraftlens can read: each
-/// offset once, and none of which there are two versions.
+/// Lists every batch with a valid checksum, with its position, offsets, epoch and time. Consecutive batches form a run.
+/// --out writes the metadata batches to a segment that Kafka can read. Duplicates are written once, and conflicting
+/// batches are left out.
 ///
 /// The exit status is 1 when nothing was found, a batch was left out of the segment, or offsets are missing in it.
 #[derive(Debug, Args)]
@@ -28,7 +28,7 @@ Examples:
   kraftlens carve damaged.log --epoch 7 --out saved/
   kraftlens carve damaged.log --run 2 --run 5 --out 00000000000000000000.log")]
 pub(crate) struct CarveArgs {
-    /// The file to search; `dd` makes one of a device
+    /// The file to search; copy a device with `dd` first
     file: PathBuf,
 
     /// Output format
@@ -47,31 +47,30 @@ pub(crate) struct CarveArgs {
     #[arg(long, requires = "out")]
     force: bool,
 
-    /// Only batches that reach this offset
+    /// Only batches from this offset or time on
     #[arg(long, value_name = "OFFSET", requires = "out")]
     from: Option<u64>,
 
-    /// Only batches that begin by this offset
+    /// Only batches up to this offset or time
     #[arg(long, value_name = "OFFSET", requires = "out")]
     to: Option<u64>,
 
-    /// Only batches of this leader epoch; may be given again
+    /// Only batches of this leader epoch (repeatable)
     #[arg(long, value_name = "EPOCH", requires = "out")]
     epoch: Vec<u32>,
 
-    /// Only batches of this run, whatever it is part of; may be given again
+    /// Only this run, even if it is not a metadata log (repeatable)
     #[arg(long, value_name = "N", requires = "out")]
     run: Vec<usize>,
 }
 
-/// The formats of `carve`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum CarveFormat {
     /// Readable text; the layout may change
     Text,
     /// One JSON document
     Json,
-    /// A JSON object a line: runs, their batches, gaps, suspects
+    /// One JSON object per line: runs, batches, gaps, suspects
     Jsonl,
 }
 

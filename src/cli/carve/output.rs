@@ -9,7 +9,6 @@ use std::fs::OpenOptions;
 use std::io::{self, BufWriter};
 use std::path::{Path, PathBuf};
 
-/// What was written, and what was not.
 pub(super) struct Written {
     /// Where; nothing when there was nothing to write.
     pub(super) path: Option<PathBuf>,
@@ -43,7 +42,7 @@ pub(super) fn write(
     let place = Place::file(path.as_path());
     let io = |error| Error::new(ErrorKind::Io(error), place.clone());
     let path = target(&path, args).map_err(io)?;
-    // A part would read as a sound and shorter log: none is left, and what is there stays until the new one is whole.
+    // A partial file would look like a valid shorter log, so the target is replaced only when the write is complete.
     let is_new = !path.exists();
     let mut part = path.clone().into_os_string();
     if !is_new {
@@ -61,7 +60,7 @@ pub(super) fn write(
     Ok(Written { path: Some(path), chosen })
 }
 
-/// The file that a path leads to, when it may be written.
+/// Resolves the output path, and checks that it may be written.
 fn target(path: &Path, args: &CarveArgs) -> io::Result<PathBuf> {
     if !path.exists() {
         return Ok(path.into());

@@ -1,4 +1,4 @@
-//! `carve` for people: what was found and written, then where everything is.
+//! The page of `carve`: a summary, then the position of everything found.
 
 use super::output::Written;
 use super::report::Report;
@@ -101,7 +101,7 @@ fn summary(carving: &Carving) -> Vec<Row> {
     rows
 }
 
-/// What was written, and whether it is whole.
+/// What was written, and whether it is complete.
 fn outcome(written: &Written) -> (String, Tone) {
     let chosen = &written.chosen;
     let (Some(path), Some(first), Some(last)) = (&written.path, chosen.batches.first(), chosen.batches.last()) else {

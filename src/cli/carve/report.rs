@@ -8,7 +8,6 @@ use serde::Serialize;
 use std::io::{self, Write};
 use std::path::Path;
 
-/// What was found, and where.
 pub(super) struct Report<'a> {
     pub(super) path: &'a Path,
     pub(super) bytes: &'a [u8],
@@ -58,7 +57,7 @@ struct WrittenReport {
     /// Offsets between the first and the last that no batch has.
     missing: Vec<Span>,
     repeated: u64,
-    /// Where those stand that were left out.
+    /// Positions of the conflicting batches that were left out.
     conflicting: Vec<Position>,
 }
 
@@ -129,7 +128,6 @@ fn part(of: Of) -> &'static str {
 }
 
 impl Report<'_> {
-    /// Whether bytes are all zero.
     pub(super) fn is_zero(&self, position: Position, bytes: u64) -> bool {
         let range = usize::try_from(position.0).ok().zip(usize::try_from(position.0.saturating_add(bytes)).ok());
         let bytes = range.and_then(|(from, to)| self.bytes.get(from..to));
@@ -164,7 +162,7 @@ impl Report<'_> {
         writeln!(out, "\n]}}")
     }
 
-    /// The items, one a line.
+    /// The items, one per line.
     pub(super) fn lines(&self, out: &mut dyn Write) -> io::Result<()> {
         self.items(&mut |item| writeln!(out, "{}", serde_json::to_string(&item)?))
     }

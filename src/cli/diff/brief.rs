@@ -1,4 +1,4 @@
-//! What happened, a line each: for people.
+//! The default page of `diff`: one line per event.
 
 use super::Input;
 use crate::diff::{Action, News};

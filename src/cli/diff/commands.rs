@@ -1,4 +1,4 @@
-//! The commands that bring the first state back, as a script of bash.
+//! A bash script that restores the first state.
 
 use super::Input;
 use crate::cli::outcome::Failure;
@@ -7,11 +7,11 @@ use crate::diff::{Action, Difference};
 use crate::text::{Thousands, shell_comment, shell_word};
 use std::io::{self, Write};
 
-/// The script in the making.
+/// The script being built.
 pub(super) struct Script<'a> {
     inputs: &'a (Input<'a>, Input<'a>),
     restore: Restore<'a>,
-    /// What would delete or replace an object that the first state may only have lost.
+    /// Commands that would delete or replace an object that may be missing from the first state only because of damage.
     doubtful: Restore<'a>,
 }
 
@@ -30,7 +30,7 @@ impl<'a> Script<'a> {
         }
     }
 
-    /// Writes it. So many differences are not in it.
+    /// Writes the script, noting how many differences were left out.
     pub(super) fn write(self, left_out: u64, out: &mut dyn Write) -> Result<(), Failure> {
         let (certain, doubtful) = (self.restore.steps(), self.doubtful.steps());
         let all: Vec<&Command> = commands(&certain).chain(commands(&doubtful)).collect();
@@ -149,7 +149,7 @@ fi
     Ok(())
 }
 
-/// What a person must know before anything of it is run.
+/// Warnings to read before running the script.
 fn damage(inputs: &(Input<'_>, Input<'_>), out: &mut dyn Write) -> io::Result<()> {
     let is_damaged = |input: &Input<'_>| input.state.problems().is_damaged();
     if is_damaged(&inputs.0) {
@@ -178,7 +178,7 @@ fn damage(inputs: &(Input<'_>, Input<'_>), out: &mut dyn Write) -> io::Result<()
 fn run(command: &Command, out: &mut dyn Write) -> io::Result<()> {
     for arg in &command.args {
         if let Arg::File(name, text) = arg {
-            // No line of these files is this one: they are JSON and properties.
+            // The delimiter cannot occur in JSON or properties files.
             write!(out, "cat > \"$files/{name}\" <<'END'\n{text}END\n")?;
         }
     }

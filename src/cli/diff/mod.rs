@@ -23,10 +23,11 @@ use summary::Counts;
 
 /// Show what changed between two states
 ///
-/// The states are those of two PATHs, or of one PATH at two times. Equal changes are shown together. Epochs, ids of ACLs and
-/// what else changes all the time are left out without --all. States of two clusters are compared by name.
+/// Compares two PATHs, or one PATH at two points in time. Identical changes are grouped. Volatile fields such as epochs
+/// and ACL ids are hidden without --all. Different clusters are compared by name.
 ///
-/// `-o commands` writes a script of Kafka's own tools that brings the first state back. It deletes only with DELETE=yes.
+/// `-o commands` prints a script that restores the first state with Kafka's own tools. It deletes nothing unless
+/// DELETE=yes is set.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -35,23 +36,23 @@ Examples:
   kraftlens diff A B --only topics,configs,acls -o jsonl
   kraftlens diff A B -o commands > back.sh")]
 pub(crate) struct DiffArgs {
-    /// What to read: one or two directories, files or archives
+    /// One or two directories, files or archives
     #[arg(required = true, num_args = 1..=2, value_name = "PATH")]
     paths: Vec<PathBuf>,
 
-    /// The offset or time of the first state; `last-healthy`: when nothing was wrong
+    /// Offset or time of the first state, or last-healthy
     #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true)]
     from: Option<When>,
 
-    /// The offset or time of the second state; without it the end
+    /// Offset or time of the second state [default: end]
     #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true)]
     to: Option<When>,
 
-    /// Only these objects and fields, as topics or isr
+    /// Only these objects or fields, such as topics or isr
     #[arg(long, value_name = "WORD,...")]
     only: Vec<String>,
 
-    /// All but these objects and fields
+    /// Leave out these objects or fields
     #[arg(long, value_name = "WORD,...")]
     ignore: Vec<String>,
 
@@ -59,15 +60,15 @@ pub(crate) struct DiffArgs {
     #[arg(long, short)]
     verbose: bool,
 
-    /// Only count, by kind of object
+    /// Only count the changes, by kind of object
     #[arg(long, conflicts_with_all = ["verbose", "format"])]
     stat: bool,
 
-    /// Show also what changes all the time, and the records on both sides
+    /// Also show volatile fields and the source records
     #[arg(long)]
     all: bool,
 
-    /// Show the most dangerous changes first, and why they are
+    /// Sort by risk, and explain each risk
     #[arg(long)]
     risk: bool,
 
@@ -80,20 +81,18 @@ pub(crate) struct DiffArgs {
     format: DiffFormat,
 }
 
-/// The formats of `diff`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum DiffFormat {
     /// Readable text; the layout may change
     Text,
     /// One JSON document
     Json,
-    /// One JSON object a line for each difference
+    /// One JSON object per difference
     Jsonl,
-    /// A script of Kafka's admin commands that brings the first state back
+    /// A script of Kafka's admin commands that restores the first state
     Commands,
 }
 
-/// One of the two states.
 struct Input<'a> {
     path: &'a Path,
     state: State,
@@ -122,14 +121,14 @@ impl Input<'_> {
     }
 }
 
-/// That the first of two states is the later one, so that all is told backwards.
+/// A warning if the first state is the later one.
 fn backwards((before, after): &(Input<'_>, Input<'_>)) -> Option<&'static str> {
     let offset = |input: &Input<'_>| input.state.image().provenance().offset;
     let is_backwards = !after.is_foreign && offset(before) > offset(after);
     is_backwards.then_some("The first state is the later one. Swap them to see what happened.")
 }
 
-/// That the states are those of two clusters, where they are.
+/// A headline if the states are from different clusters.
 fn clusters((before, after): &(Input<'_>, Input<'_>)) -> Option<String> {
     let which = match (before.cluster(), after.cluster()) {
         (Some(one), Some(other)) if one != other => format!(" ({one} and {other})"),
@@ -166,7 +165,7 @@ pub(crate) fn run(args: &DiffArgs, common: &Common, console: &mut Console<'_>) -
     outcome.problems.extend(inputs.1.state.problems().clone());
     outcome.negative = counts.total() > 0;
     outcome.damage_is_trouble = true;
-    // What could not be applied may differ.
+    // Unapplied records may hide a difference.
     outcome.failed = !outcome.negative && common.warnings.any();
     Ok(outcome)
 }
@@ -196,7 +195,7 @@ fn open<'a>(args: &'a DiffArgs, common: &Common) -> std::result::Result<(Input<'
     });
     let after: Result<State> = match after {
         Ok(after) => after,
-        // The thread has said what went wrong.
+        // The thread has already printed its panic.
         Err(panic) => std::panic::resume_unwind(panic),
     };
     let input = |path, state| Input { path, state, is_foreign: false };
@@ -236,7 +235,7 @@ fn tell(
             }
             Ok::<_, Failure>(())
         })?;
-        // The worst first, and what has no risk last; else in the order of a diff.
+        // Worst risk first, no risk last; the sort is stable.
         judged.sort_by_key(|(_, risks): &(_, Vec<Risk>)| {
             let worst = risks.first().map(|risk| risk.code);
             (worst.is_none(), worst)

@@ -8,18 +8,17 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 
-/// How many differences there are.
 #[derive(Debug, Default)]
 pub(super) struct Counts {
     by_kind: BTreeMap<(Kind, Action), u64>,
     total: u64,
-    /// When risks were asked for. A difference counts under each kind of risk that it brings.
+    /// Only with `--risk`. A difference counts once for each of its risks.
     by_risk: Option<BTreeMap<RiskCode, u64>>,
     /// By the worst risk of each.
     by_danger: BTreeMap<Danger, u64>,
 }
 
-/// A kind of risk, and how many differences bring it.
+/// A kind of risk, and how many differences have it.
 #[derive(Debug, Serialize)]
 pub(super) struct RiskCount {
     danger: &'static str,

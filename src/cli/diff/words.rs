@@ -1,9 +1,9 @@
-//! The words of `--only` and `--ignore`.
+//! The values of `--only` and `--ignore`.
 
 use crate::cli::outcome::{Failure, usage};
 use crate::diff::Word;
 
-/// Reads all words of a flag, which may be given several times.
+/// Parses all values of a repeatable flag.
 pub(super) fn read(flag: &str, texts: &[String]) -> Result<Vec<Word>, Failure> {
     let words = texts.iter().flat_map(|text| split(text));
     words

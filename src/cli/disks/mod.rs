@@ -1,4 +1,4 @@
-//! `disks`: the log dirs of a node against the metadata.
+//! `disks`: the log directories of a node against the metadata.
 
 mod page;
 mod report;
@@ -21,27 +21,27 @@ use std::sync::Arc;
 
 /// Check the log directories of a broker before it starts
 ///
-/// They are compared with the metadata: whose they are, which replicas are missing, which belong to deleted topics or to other
-/// brokers, and what Kafka does with them when it starts. The metadata is that of the newest __cluster_metadata-0 in them.
+/// Compares them with the metadata: who owns them, which replicas are missing or stray, and what Kafka will do at
+/// startup. Uses the newest __cluster_metadata-0 among them, unless --metadata is given.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kraftlens disks /data1/kafka /data2/kafka
   kraftlens disks /data1/kafka --metadata copy-of-a-controller/")]
 pub(crate) struct DisksArgs {
-    /// Log directories, or directories and archives with some
+    /// Log directories, or directories and archives that contain them
     #[arg(required = true, value_name = "DIR")]
     dirs: Vec<PathBuf>,
 
-    /// Metadata from elsewhere
+    /// Read the metadata from this path instead
     #[arg(long, value_name = "PATH")]
     metadata: Option<PathBuf>,
 
-    /// The node that they belong to; without it that of meta.properties
+    /// Node that owns the directories [default: from meta.properties]
     #[arg(long, value_name = "ID", value_parser = clap::value_parser!(i32).range(0..))]
     node: Option<i32>,
 
-    /// The server.properties of the node, for its node.id
+    /// Take the node id from this server.properties
     #[arg(long, value_name = "FILE", conflicts_with = "node")]
     server_properties: Option<PathBuf>,
 
@@ -54,7 +54,6 @@ pub(crate) struct DisksArgs {
     format: DisksFormat,
 }
 
-/// The formats of `disks`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum DisksFormat {
     /// Readable text; the layout may change
@@ -78,7 +77,7 @@ pub(crate) fn run(args: &DisksArgs, common: &Common, console: &mut Console<'_>) 
         Some(path) => Some(common.open_from(path, Base::Earliest)?),
         None => furthest(&dirs, common, &mut unread),
     };
-    // Whether there is no metadata is not known then.
+    // The metadata may be in a directory that could not be read.
     if log.is_none()
         && let Some(at) = unread.iter().position(|error| error.denied().is_some())
     {
@@ -88,7 +87,7 @@ pub(crate) fn run(args: &DisksArgs, common: &Common, console: &mut Console<'_>) 
         complain(error, console.err);
     }
     let known = log.map(Known::read);
-    // Who copies the metadata leaves the partitions behind.
+    // A copy of only the metadata has no partitions.
     let is_metadata = matches!(dirs.as_slice(), [one] if one.metadata.is_some() && one.folders.is_empty());
     let mut disks = survey(dirs, known.as_ref(), node);
     if is_metadata {
@@ -112,7 +111,7 @@ pub(crate) fn run(args: &DisksArgs, common: &Common, console: &mut Console<'_>) 
     Ok(outcome)
 }
 
-/// The log dirs that paths mean, each once, and why others cannot be read.
+/// The distinct log directories below the paths, and errors for the unreadable ones.
 fn read(paths: &[PathBuf], common: &Common) -> (Vec<LogDir>, Vec<Error>) {
     let options = common.options();
     let (mut dirs, mut unread) = (Vec::new(), Vec::new());
@@ -126,7 +125,7 @@ fn read(paths: &[PathBuf], common: &Common) -> (Vec<LogDir>, Vec<Error>) {
             }
         };
         for path in found {
-            // Members of an archive have no other name than their own.
+            // Archive members have no canonical path.
             let real = path.canonicalize().unwrap_or_else(|_| path.clone());
             if seen.contains(&real) {
                 continue;
@@ -145,7 +144,7 @@ fn read(paths: &[PathBuf], common: &Common) -> (Vec<LogDir>, Vec<Error>) {
     (dirs, unread)
 }
 
-/// The metadata log of the log dirs that goes furthest.
+/// The newest metadata log among the log directories.
 fn furthest(dirs: &[LogDir], common: &Common, unread: &mut Vec<Error>) -> Option<Arc<Log>> {
     let reach = |log: &Log| -> (Epoch, Offset) {
         let last = log.batches().next_back().map(|batch| batch.header().epoch);

@@ -1,4 +1,4 @@
-//! `disks` for people: whether a node starts with these log directories, what is wrong, and what is in them.
+//! The page of `disks`: whether a node starts with these log directories, what is wrong, and what is in them.
 
 use super::report::{DirReport, NodeReport, Report};
 use crate::diagnosis::Cause;

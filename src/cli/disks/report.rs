@@ -67,12 +67,12 @@ pub(super) struct NodeReport {
     missing: Vec<MissingReport>,
     #[serde(skip)]
     pub(super) classes: Vec<(Class, u64)>,
-    /// Names of the directories that are a copy in the making, put aside or to be deleted.
+    /// Names of -future, -stray and -delete directories.
     #[serde(skip)]
     pub(super) apart: Vec<(Class, Vec<String>)>,
     #[serde(skip)]
     pub(super) at_start: Vec<(AtStart, u64)>,
-    /// Replicas without a folder: all, and those whose place a copy takes.
+    /// Replicas without a directory: the total, and those that a -future copy replaces.
     #[serde(skip)]
     pub(super) without: (u64, u64),
 }
@@ -85,7 +85,7 @@ struct MissingReport {
     topic_id: Uuid,
     partition: i32,
     directory: Uuid,
-    /// `UNASSIGNED`, `MIGRATING` or `LOST`, when the id stands for that.
+    /// `UNASSIGNED`, `MIGRATING` or `LOST`, for a reserved id.
     directory_name: Option<&'static str>,
     only_in_sync: bool,
     refill: &'static str,
@@ -105,7 +105,7 @@ impl Report {
         }
     }
 
-    /// Whether the log dirs were only formatted.
+    /// Whether the log directories were only formatted.
     pub(super) fn is_empty(&self) -> bool {
         self.copy.is_none() && self.log_dirs.iter().all(|dir| dir.directories.is_empty())
     }
@@ -192,7 +192,7 @@ impl MissingReport {
     }
 }
 
-/// How often each comes, in their own order.
+/// Counts each distinct value, in sorted order.
 fn tally<T: Ord>(all: impl Iterator<Item = T>) -> Vec<(T, u64)> {
     let mut counts = BTreeMap::new();
     for one in all {

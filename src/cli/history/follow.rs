@@ -43,7 +43,7 @@ pub(super) fn run(
     Ok(Outcome::of(following.followed.state().problems()))
 }
 
-/// Writes what the log tells of the object.
+/// Writes the events of the object.
 struct Teller<'t> {
     object: &'t Query,
     bounds: Bounds,
@@ -54,7 +54,7 @@ struct Teller<'t> {
 }
 
 impl Teller<'_> {
-    /// Reads all of a log. Of one that took the place of another, only what that did not have is told.
+    /// Reads the whole log. After a truncation, prints only the events from that point on.
     fn all(&mut self, following: &mut Following, parted: Option<Diverged>) -> io::Result<()> {
         if let Some(parted) = parted.as_ref().filter(|parted| parted.is_loss()) {
             let event = Event::of_log(EventKind::Cut, parted.at, cut_words(parted));
@@ -63,7 +63,7 @@ impl Teller<'_> {
         self.read(following, parted.map_or(Offset(i64::MIN), |parted| parted.at), None)
     }
 
-    /// Reads what a log grew by, or all of it.
+    /// Reads the new records, or all of them.
     fn read(&mut self, following: &mut Following, from: Offset, more: Option<Range<usize>>) -> io::Result<()> {
         let log = Arc::clone(following.followed.log());
         let before = following.followed.image().clone();

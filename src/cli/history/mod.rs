@@ -22,9 +22,8 @@ use std::path::PathBuf;
 
 /// Show what happened to the cluster, or to one object
 ///
-/// Without an OBJECT each event is a line: elections, brokers down and up, topics, configs, ACLs, and what followed for
-/// partitions. With an OBJECT every change of it is shown, with the record that made it. Who asked for a change is not in
-/// these files.
+/// Without OBJECT, prints one line per event: elections, brokers going down and up, topics, configs and ACLs. With
+/// OBJECT, prints every change to it and the record that made it. Kafka does not record who requested a change.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -32,21 +31,21 @@ Examples:
   kraftlens history /var/lib/kafka partition:orders-3
   kraftlens history /var/lib/kafka broker:2 --from last-healthy")]
 pub(crate) struct HistoryArgs {
-    /// What to read: a directory, file or archive, or - for stdin
+    /// Directory, file or archive to read, or - for stdin
     path: PathBuf,
 
-    /// An object, as topic:orders or broker:3: see `kraftlens help objects`
+    /// An object such as topic:orders: see `kraftlens help objects`
     object: Option<Query>,
 
-    /// Only from this offset or time on; `last-healthy`: since nothing was wrong
+    /// Start at this offset or time, or at last-healthy
     #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true)]
     from: Option<When>,
 
-    /// Only up to this offset or time
+    /// Stop at this offset or time
     #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true)]
     to: Option<When>,
 
-    /// Go on with what the node writes, until Ctrl-C or the offset of --to
+    /// Keep printing new records, like tail -f
     #[arg(short, long)]
     follow: bool,
 
@@ -55,14 +54,13 @@ pub(crate) struct HistoryArgs {
     format: Format,
 }
 
-/// How a history is printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Format {
-    /// For people: a line a change, a line a field below it
+    /// Readable text; the layout may change
     Text,
     /// One JSON document: {"version": 2, "snapshot": ..., "events": [...]}
     Json,
-    /// An object a line for each event
+    /// One JSON object per event
     Jsonl,
 }
 
@@ -77,7 +75,7 @@ impl HistoryArgs {
     fn bounds(&self, common: &Common) -> Result<Bounds, Failure> {
         let at = |when: Option<When>| when.map(|when| when.moment(&self.path, common)).transpose();
         let (from, to) = (at(self.from)?, at(self.to)?);
-        // What led to these states is of no interest.
+        // Start after these states, not with the record that led to them.
         let from = match (from, self.from) {
             (Some(Moment::Offset(offset)), Some(When::LastHealthy | When::End)) => Some(Moment::Offset(offset.plus(1))),
             (from, _) => from,
@@ -93,8 +91,8 @@ trait Form {
     fn end(&mut self, out: &mut dyn Write) -> io::Result<()>;
 }
 
-/// Text that waits until the whole log is read, since a reader should know first what the state lacks. What is too long to
-/// wait is written at once.
+/// Buffers text until the whole log is read, so that warnings and the headline can come first. Very long output is
+/// streamed.
 struct Waiting<'a> {
     out: &'a mut dyn Write,
     held: Vec<u8>,
@@ -164,7 +162,7 @@ pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>
     written?;
     common.warnings.add(&state);
     form.end(&mut out)?;
-    // `history PATH orders-1`: the name is that of something else.
+    // `history PATH orders-1`: the name is not a topic, but it matches another object.
     let is_name = |hint: &str| match (object, hint.split_once(':')) {
         (Query::Named(Kind::Topic, name), Some((kind, meant))) => kind != "topic" && meant == name,
         _ => false,

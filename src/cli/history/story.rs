@@ -39,7 +39,7 @@ pub(super) fn run(args: &HistoryArgs, bounds: Bounds, common: &Common, console: 
     Ok(outcome)
 }
 
-/// Goes on with what the node writes.
+/// Keeps printing events as the node writes them.
 pub(super) fn follow(args: &HistoryArgs, bounds: Bounds, common: &Common, console: &mut Console<'_>) -> Answer {
     let mut following = Following::open(&args.path, common, Base::Earliest)?;
     let until = match bounds.to {
@@ -101,7 +101,7 @@ fn page(log: &Log, happened: Vec<Happening>, bounds: Bounds) -> Page {
     page
 }
 
-/// Lines under the day on which they happened. `day` is the last one that was told.
+/// Groups events by day. `day` is the last heading printed.
 fn days(happened: Vec<Happening>, day: &mut String, page: &mut Page) {
     let day_of = |one: &Happening| match one.time.0 {
         ..0 => "At an unknown time".to_owned(),

@@ -15,12 +15,12 @@ use clap::{Args, ValueEnum};
 use report::Report;
 use std::path::PathBuf;
 
-/// Show which brokers can be switched off, and what stops then
+/// Show which brokers can be switched off, and the impact
 ///
-/// A PART is the id of a node, broker:ID, controller:ID, rack:NAME or directory:ID. The metadata knows the racks of brokers
-/// only: name the controllers of a rack as well. A node that loses its metadata.log.dir stops altogether: name the node.
+/// A PART is a node id, broker:ID, controller:ID, rack:NAME or directory:ID. The metadata has racks only for brokers,
+/// so list a rack's controllers too. For the loss of a metadata.log.dir, give the whole node.
 ///
-/// Of a cluster that is shut down, the state before that is judged. The exit status is 1 when partitions would lose records
+/// If the cluster was shut down, its state before the shutdown is used. Exits with 1 if partitions would lose records
 /// or their last leader, too few replicas would be in sync, or the quorum would lose its majority.
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -29,15 +29,15 @@ Examples:
   kraftlens whatif /var/lib/kafka 3
   kraftlens whatif /var/lib/kafka rack:eu-1,controller:3001")]
 pub(crate) struct WhatifArgs {
-    /// What to read: a directory, file or archive, or - for stdin
+    /// Directory, file or archive to read, or - for stdin
     #[arg(default_value = ".", hide_default_value = true)]
     path: PathBuf,
 
-    /// What is switched off or lost; without it each broker in turn
+    /// What is switched off or lost [default: each broker in turn]
     #[arg(value_name = "PART,...", value_parser = parts)]
     parts: Option<Parts>,
 
-    /// The server.properties of a broker, for configs that the log does not hold
+    /// A broker's server.properties, for settings that are not in the log
     #[arg(long, value_name = "FILE")]
     server_properties: Option<PathBuf>,
 
@@ -63,7 +63,6 @@ fn parts(text: &str) -> Result<Parts, NotAPart> {
     Ok(Parts(once))
 }
 
-/// The formats of `whatif`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum WhatifFormat {
     Text,

@@ -1,4 +1,4 @@
-//! `whatif` for people: what stops, and what goes on.
+//! The page of `whatif`.
 
 use super::report::Report;
 use crate::cli::common::Common;
@@ -77,7 +77,7 @@ fn each(all: &[(Vec<Part>, Without<'_>)], report: &Report<'_>, common: &Common, 
     }
 }
 
-/// What follows, in a few words: the worst first.
+/// The impact in a few words, worst first.
 fn effect(without: &Without<'_>) -> String {
     let partitions = [
         (Harm::Loss, "loses records", "lose records"),

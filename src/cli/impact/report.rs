@@ -9,11 +9,10 @@ use crate::overview::Subject;
 use serde::{Serialize, Serializer};
 use std::path::Path;
 
-/// What is told, in either form.
 pub(super) struct Report<'a> {
     pub(super) path: &'a Path,
     pub(super) audit: &'a Audit,
-    /// Whether each broker is thought away in turn.
+    /// Whether each broker is tried in turn.
     pub(super) is_of_all: bool,
     pub(super) without: Vec<(Vec<Part>, Without<'a>)>,
 }
@@ -30,7 +29,7 @@ impl Report<'_> {
         harmless.filter_map(|(_, it)| it.gone.brokers.first().copied()).filter(|id| !self.is_down(*id)).collect()
     }
 
-    /// Whether none of what was asked for can go. What is not known does no harm.
+    /// Whether none of the requested parts can safely go. An unknown impact does not count.
     pub(super) fn is_harmful(&self) -> bool {
         match self.is_of_all {
             true => !self.without.is_empty() && self.safe().is_empty(),
@@ -87,10 +86,10 @@ struct GoneReport<'a> {
 struct VotersReport<'a> {
     all: &'a [i32],
     left: &'a [i32],
-    /// Of those that are left, who may be gone as well: the metadata has no racks of controllers.
+    /// Remaining voters that may be in the lost rack: the metadata has no racks for controllers.
     unplaced: &'a [i32],
     needed: usize,
-    /// Null when nobody can know.
+    /// Null if unknown.
     survive: Option<bool>,
     leader_gone: Option<bool>,
 }
@@ -119,9 +118,9 @@ struct HitReport<'a> {
     min_isr: i32,
     min_isr_from: ConfigSource,
     may_lead: Vec<i32>,
-    /// Who could lead, but lacks records.
+    /// Replicas that could lead, but lack records.
     with_loss: Vec<i32>,
-    /// Who has all records and is gone.
+    /// Complete replicas that are gone.
     complete: Vec<i32>,
 }
 

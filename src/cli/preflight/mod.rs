@@ -21,8 +21,8 @@ use words::Words;
 
 /// Check whether an upgrade would be accepted, and who blocks it
 ///
-/// The answer is that of kafka-features.sh. Every registered broker and controller counts, running or not, and so does the
-/// release of the active controller. Patched Kafka, which ignores decommissioned controllers, is named where it differs.
+/// Predicts the answer of kafka-features.sh. Every registered broker and controller counts, running or not. If patched
+/// Kafka, which ignores decommissioned controllers, would answer differently, both answers are shown.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -30,10 +30,10 @@ Examples:
   kraftlens preflight /var/lib/kafka metadata.version=4.1-IV0
   kraftlens preflight /var/lib/kafka 3.9 --downgrade")]
 pub(crate) struct PreflightArgs {
-    /// What to read: a directory, file or archive, or - for stdin
+    /// Directory, file or archive to read, or - for stdin
     path: PathBuf,
 
-    /// A release, a level of metadata.version, or levels of features
+    /// Target release, metadata.version or feature levels
     #[arg(required = true, value_name = "RELEASE|FEATURE=LEVEL")]
     wanted: Vec<String>,
 
@@ -41,11 +41,11 @@ pub(crate) struct PreflightArgs {
     #[arg(long)]
     downgrade: bool,
 
-    /// Ask for a downgrade that may lose metadata
+    /// Check a downgrade that may lose metadata
     #[arg(long = "unsafe", requires = "downgrade")]
     unsafe_downgrade: bool,
 
-    /// Ask only stock or only patched Kafka
+    /// Answer only for stock or only for patched Kafka
     #[arg(long, value_enum, value_name = "KAFKA")]
     reading: Option<ReadingArg>,
 
@@ -53,7 +53,7 @@ pub(crate) struct PreflightArgs {
     #[arg(long)]
     all: bool,
 
-    /// The release that the active controller runs, as 4.4
+    /// Kafka release of the active controller, such as 4.4
     #[arg(long, value_name = "RELEASE", value_parser = release)]
     release: Option<Release>,
 
@@ -76,7 +76,6 @@ enum ReadingArg {
     Patched,
 }
 
-/// The formats of `preflight`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum PreflightFormat {
     /// Readable text; the layout may change

@@ -1,4 +1,4 @@
-//! `preflight` for people: yes or no and who blocks it, what that node is, what to type.
+//! The page of `preflight`: yes or no and who blocks it, what that node is, what to type.
 
 use super::steps::{Step, nodes};
 use super::words::Words;
@@ -26,7 +26,7 @@ pub(super) struct Screen<'a> {
     pub(super) command: &'a str,
 }
 
-/// What is to be said of a node that blocks, where that is the same for several.
+/// The status of a blocking node, shared by similar nodes.
 #[derive(PartialEq)]
 enum Standing {
     Registered { with: String, status: &'static str },
@@ -38,7 +38,7 @@ enum Standing {
 struct Blockers {
     who: Vec<Who>,
     standing: Standing,
-    /// When the first and the last of them registered; of some only a snapshot says it, which is later.
+    /// The first and last registration dates; from a snapshot these are upper bounds.
     days: Option<(Timestamp, Timestamp)>,
     in_snapshot: bool,
 }
@@ -79,7 +79,7 @@ impl Screen<'_> {
         page
     }
 
-    /// The first line where nothing is in the way of a release but the software that runs.
+    /// The headline if only the running software blocks the upgrade.
     fn in_two_steps(&self, answer: &Answer, blockers: &[Blockers]) -> Option<String> {
         let remedy = answer.remedy.as_ref().filter(|remedy| remedy.stuck.is_empty() && !remedy.actions.is_empty())?;
         let is_plain = |group: &Blockers| match &group.standing {
@@ -100,7 +100,7 @@ impl Screen<'_> {
         })
     }
 
-    /// The first line where nodes are in the way, and something can be done about them.
+    /// The headline if nodes block the upgrade and there is a remedy.
     fn blocked_by(&self, answer: &Answer, blockers: &[Blockers]) -> Option<String> {
         let is_of_node =
             |refusal: &Refusal| matches!(refusal, Refusal::Unsupported { .. } | Refusal::NotRegistered { .. });
@@ -117,7 +117,7 @@ impl Screen<'_> {
         Some(format!("No: {} {block} {}.", named(&who), self.target(answer)))
     }
 
-    /// What stands before all that nodes have to do.
+    /// A cluster-wide obstacle, which comes before any work on nodes.
     fn obstacle(&self, answer: &Answer) -> Option<String> {
         if self.in_vain {
             return Some(self.words.condition(Condition::NoEffect));
@@ -157,7 +157,7 @@ impl Screen<'_> {
         }
     }
 
-    /// What is asked for, and when that is refused, what of it is.
+    /// The requested target, or the part of it that is refused.
     fn target(&self, answer: &Answer) -> String {
         let is_refused = |verdict: &&Verdict| !verdict.refusals.is_empty();
         let refused: Vec<&Verdict> = answer.verdicts.iter().filter(is_refused).collect();
@@ -169,7 +169,7 @@ impl Screen<'_> {
                 feature => format!("{feature} {level}"),
             }
         };
-        // Of all that a release stands for, this is what people know it by.
+        // People know a release by its metadata.version.
         let main = all.iter().find(|verdict| *verdict.change.feature == *METADATA_VERSION);
         match main.filter(|_| self.preflight.request.release.is_some()) {
             Some(main) => name(main),
@@ -177,7 +177,7 @@ impl Screen<'_> {
         }
     }
 
-    /// The nodes that block, those of which the same is to be said together.
+    /// The blocking nodes, grouped by status.
     fn blockers(&self, answer: &Answer) -> Vec<Blockers> {
         let (words, cluster) = (self.words, &self.preflight.cluster);
         let is_stopped = cluster.brokers.values().all(|broker| broker.fenced);
@@ -187,7 +187,7 @@ impl Screen<'_> {
             let feature = &*verdict.change.feature;
             for refusal in &verdict.refusals {
                 let (who, standing) = match refusal {
-                    // The same node says it as a broker.
+                    // A combined node is already listed as a broker.
                     Refusal::Unsupported { who: Who::Local, .. } if cluster.is_led_by_broker() => continue,
                     Refusal::Unsupported { who, range } => {
                         let release = match who {
@@ -292,7 +292,7 @@ impl Screen<'_> {
         rows
     }
 
-    /// What to type in the end; nothing where that changes nothing or can't pass.
+    /// The final commands; none if they would fail or change nothing.
     fn commands(&self, answer: &Answer) -> Vec<String> {
         let asked = &self.preflight.request;
         let Some(remedy) = &answer.remedy else {
@@ -392,7 +392,7 @@ impl Screen<'_> {
     }
 }
 
-/// Steps under each other, the first behind a label.
+/// One row per step; only the first has the label.
 fn labelled(label: &str, steps: &[Step]) -> Vec<Row> {
     let row = |(n, step): (usize, &Step)| {
         let label = if n == 0 { label } else { "" };
@@ -431,7 +431,7 @@ fn named(who: &[Who]) -> String {
 }
 
 impl Blockers {
-    /// What is so of them, or of so many of them, behind their names.
+    /// The description that follows the names of these nodes.
     fn words(&self, count: usize) -> String {
         let is_one = count == 1;
         match &self.standing {

@@ -17,9 +17,9 @@ use std::path::Path;
 #[serde(rename_all = "camelCase")]
 pub(super) struct Report {
     copy: Subject,
-    /// By the first of the readings; none when that may depend on records that the state lacks.
+    /// For the first reading; null if unapplied records may change the answer.
     pub(super) accepted: Option<bool>,
-    /// The level that a release stands for.
+    /// The metadata.version of the requested release.
     release: Option<String>,
     command: String,
     changes: Vec<ChangeReport>,
@@ -284,7 +284,7 @@ impl Asked<'_> {
         }
     }
 
-    /// A no is one whatever else there is; a yes is none where records are missing.
+    /// A no is certain, but a yes is not if records are missing.
     pub(super) fn sure(&self, accepted: bool) -> Option<bool> {
         (!accepted || self.state.unapplied().records == 0).then_some(accepted)
     }

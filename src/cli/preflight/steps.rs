@@ -1,4 +1,4 @@
-//! What makes a refused request pass, as orders and commands.
+//! The steps and commands that make a refused request pass.
 
 use super::words::Words;
 use crate::preflight::{Action, Refusal, Verdict, Who};
@@ -35,7 +35,7 @@ pub(super) fn nodes(role: &str, ids: &[i32]) -> String {
 }
 
 impl Words<'_> {
-    /// These actions in order, those that differ in the node alone together.
+    /// The actions in order, grouping those that differ only in the node.
     pub(super) fn steps(&self, actions: &[Action], verdicts: &[Verdict]) -> Vec<Step> {
         let mut steps = Vec::new();
         let mut tasks: BTreeMap<Task, Vec<i32>> = BTreeMap::new();

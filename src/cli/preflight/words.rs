@@ -13,7 +13,6 @@ use crate::source::RecordRef;
 use crate::text::{Rfc3339, listed, shell_word};
 use std::collections::BTreeMap;
 
-/// Knows who is spoken of.
 pub(super) struct Words<'a> {
     image: &'a Image,
     pub(super) cluster: &'a Cluster,
@@ -53,7 +52,7 @@ impl<'a> Words<'a> {
         }
     }
 
-    /// The registration that is spoken of. That of the active controller is, when its ranges are.
+    /// The registration of a node; for the active controller, only if its ranges come from one.
     pub(super) fn registration(&self, who: Who) -> Option<RecordRef> {
         match (who, self.cluster.local.source) {
             (Who::Local, RangeSource::Registration) => self.registration(Who::Controller(self.cluster.local.id()?)),
@@ -250,7 +249,7 @@ impl<'a> Words<'a> {
         }
     }
 
-    /// What tells one node from another.
+    /// The details that identify a node.
     pub(super) fn about(&self, who: Who) -> String {
         let mut parts = Vec::new();
         if self.decommissioned(who) {

@@ -27,8 +27,8 @@ use walk::{Form, Printer};
 
 /// Print the records of the log, one by one
 ///
-/// A file is printed as it is. Of a directory all segments are printed, after the snapshot if the log needs it. A sign marks
-/// damaged records: ? not applied, + applied because of --untrusted, - cut off by Kafka at its next start.
+/// For a directory, prints all segments, preceded by the snapshot if the log depends on it. Damaged records are marked:
+/// ? not applied, + applied because of --untrusted, - truncated by Kafka at its next start.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -37,7 +37,7 @@ Examples:
   kraftlens records /var/lib/kafka -f --from end
   kraftlens records 00000000000000000000.log -o dump-log")]
 pub(crate) struct RecordsArgs {
-    /// What to read: a directory, file or archive, or - for stdin
+    /// Directory, file or archive to read, or - for stdin
     #[arg(default_value = ".", hide_default_value = true)]
     path: PathBuf,
 
@@ -53,11 +53,11 @@ pub(crate) struct RecordsArgs {
     #[arg(long, value_name = "OBJECT")]
     object: Option<Query>,
 
-    /// Only records from this offset or time on; `end` with --follow: only new ones
+    /// Start at this offset or time; `end` with --follow
     #[arg(long, value_name = "OFFSET|TIME", value_parser = select::start, allow_negative_numbers = true)]
     from: Option<Start>,
 
-    /// Only records up to this offset or time
+    /// Stop at this offset or time
     #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_negative_numbers = true)]
     to: Option<When>,
 
@@ -69,17 +69,16 @@ pub(crate) struct RecordsArgs {
     #[arg(long)]
     noops: bool,
 
-    /// Go on with what the node writes, until Ctrl-C or the offset of --to
+    /// Keep printing new records, like tail -f
     #[arg(short, long)]
     follow: bool,
 }
 
-/// How records are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Format {
-    /// For people: a line a batch, a line a record
+    /// Readable text; the layout may change
     Text,
-    /// An object a line for each batch, record and problem
+    /// One JSON object per batch, record and problem
     Jsonl,
     /// The lines of kafka-dump-log 4.4.0 --cluster-metadata-decoder
     DumpLog,
@@ -150,7 +149,7 @@ pub(crate) fn run(args: &RecordsArgs, common: &Common, console: &mut Console<'_>
     Ok(Outcome::of(&problems))
 }
 
-/// The files to print: the snapshot only where the log does not hold what it stands for.
+/// The files to print. The snapshot is included only if the log does not cover it.
 fn files(log: &Log) -> Vec<&LogFile> {
     let covered = log.folder().is_some()
         && log.checkpoint().and_then(|file| file.kind().end()).is_some_and(|end| holds_all_below(log, end));

@@ -1,4 +1,4 @@
-//! What a line may go on with.
+//! Tab completion.
 
 use super::words::{self, Word};
 use crate::cli::nodes::Here;
@@ -8,12 +8,12 @@ use rustyline::completion::{FilenameCompleter, Pair};
 /// The most names that are offered; of more, the first and how many there are.
 pub(super) const MOST: usize = 1000;
 
-/// What may stand in place of the end of a line.
+/// Possible replacements for the end of a line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Candidates {
-    /// The byte from which on the line is replaced.
+    /// The byte at which the replacement starts.
     pub(crate) from: usize,
-    /// What is shown, and what takes the place.
+    /// Display text and replacement.
     pub(crate) list: Vec<(String, String)>,
 }
 
@@ -39,7 +39,7 @@ pub(super) fn last(words: &[Word], line: &str) -> (Vec<String>, usize, String) {
     }
 }
 
-// A blank behind a word ends it, unless the word holds it in quotes.
+// A space after a word ends it, unless the word holds it in quotes.
 fn ends_outside(line: &str, word: &Word) -> bool {
     let typed = line.get(word.at..).unwrap_or_default();
     typed.ends_with(char::is_whitespace) && !word.text.ends_with(char::is_whitespace)
@@ -57,7 +57,7 @@ pub(super) fn wanted<'w>(before: &[String], last: &'w str) -> Wanted<'w> {
     }
 }
 
-/// Files that the end of a line may be a part of.
+/// Completes a file name.
 pub(super) fn files(line: &str) -> Candidates {
     let found = FilenameCompleter::new().complete_path(line, line.len());
     let (from, pairs) = found.unwrap_or_default();
@@ -65,14 +65,13 @@ pub(super) fn files(line: &str) -> Candidates {
     Candidates { from, list: pairs.into_iter().map(text).collect() }
 }
 
-/// Commands that begin so.
+/// Completes a command name.
 pub(crate) fn commands<'n>(names: impl Iterator<Item = &'n str>, prefix: &str, from: usize) -> Candidates {
     let names = names.filter(|name| name.starts_with(prefix));
     Candidates { from, list: names.map(|n| (n.to_owned(), format!("{n} "))).collect() }
 }
 
-/// What a word behind the name of a command may be, as far as the command tells: one of its flags, or of the
-/// values that it takes there.
+/// Completes a flag or its value.
 pub(crate) fn arguments(program: &clap::Command, before: &[String], last: &str, from: usize) -> Candidates {
     let command = before.first().and_then(|name| program.find_subcommand(name));
     let Some(command) = command else {
@@ -96,7 +95,7 @@ pub(crate) fn arguments(program: &clap::Command, before: &[String], last: &str, 
     commands(names.iter().map(String::as_str), last, from)
 }
 
-/// Entries of a tree that the end of a path may be a part of.
+/// Completes a tree path.
 pub(crate) fn entries(here: Here<'_>, path: &str, from: usize) -> Candidates {
     let (folder, name) = folder(path);
     let mut nodes = here.tree.find(&here.absolute(folder));
@@ -107,7 +106,7 @@ pub(crate) fn entries(here: Here<'_>, path: &str, from: usize) -> Candidates {
     names(here.tree.matching(&node, &beginning(name), MOST), folder, from, typed)
 }
 
-/// Names that begin so, below what was typed of their directory.
+/// The names in the typed directory that have this prefix.
 pub(super) fn names(matching: Matching<bool>, folder: &str, from: usize, typed: fn(&str) -> String) -> Candidates {
     let single = matching.total == 1;
     let left = matching.total.saturating_sub(matching.first.len());

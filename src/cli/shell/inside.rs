@@ -23,7 +23,7 @@ impl Inside {
         Self { path, common }
     }
 
-    /// The flags that lead to what is on the screen.
+    /// The flags that reproduce the state on the screen.
     fn common(&self, seen: &Seen) -> Common {
         let at = seen.moment.map(Moment::Offset);
         self.common.seeing(at, seen.secrets)
@@ -90,7 +90,7 @@ impl Commands for Inside {
     }
 }
 
-/// Has the nodes of a command begin at a directory, so that its words mean the same elsewhere.
+/// Makes relative tree paths absolute.
 fn begin_at(words: &mut Vec<String>, directory: &str) {
     let takes_nodes = |name: &String| matches!(name.as_str(), "ls" | "cat" | "find" | "tree");
     if !words.first().is_some_and(takes_nodes) {
@@ -110,7 +110,7 @@ fn begin_at(words: &mut Vec<String>, directory: &str) {
 /// The most that a command may print here, in bytes: the tree of a large cluster has gigabytes.
 const MOST: usize = 16 << 20;
 
-/// Takes what fits, as long as somebody waits for it.
+/// A size-limited buffer that fails once the task is canceled.
 struct Bounded<'w> {
     bytes: Vec<u8>,
     watch: &'w Watch,

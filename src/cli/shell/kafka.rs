@@ -1,7 +1,7 @@
 //! `--compat`: the commands of kafka-metadata-shell 4.3.1, its listings and messages to the byte.
 //!
-//! What it would print on stdout goes to stdout here too, its messages included. Where it stops with an
-//! exception (names that it lists and cannot look up) the answer goes on.
+//! What it would print on stdout goes to stdout here too, its messages included. Where it stops with an exception
+//! (names that it lists and cannot look up) we continue.
 
 use super::complete::{self, Candidates, Wanted};
 use super::{After, Commands, Said, words};
@@ -39,7 +39,7 @@ const fn command(
     Command { name, prompt, least, most, arguments, about }
 }
 
-// The words of Kafka's help are not repeated: these say the same in ours.
+// These descriptions are ours, not copied from Kafka.
 static COMMANDS: [Command; 10] = [
     command("cat", false, 1, None, "NODE...", "print an entry in Kafka's format"),
     command("cd", true, 0, Some(1), "[NODE]", "change directory (default: the root)"),
@@ -53,7 +53,6 @@ static COMMANDS: [Command; 10] = [
     command("tree", false, 1, None, "NODE...", "print entries and their contents recursively"),
 ];
 
-/// What a line of words asks for.
 enum Asked {
     Nothing,
     Run(&'static str, Vec<String>),

@@ -24,7 +24,7 @@ use std::path::{Path, PathBuf};
 
 /// Run a command of kafka-metadata-shell, or open its prompt
 ///
-/// Paths, wildcards and layout are those of Kafka's shell. At the prompt the other commands of kraftlens work as well,
+/// Paths, wildcards and layout work as in Kafka's shell. At the prompt the other commands of kraftlens work as well,
 /// without their PATH: `help` lists them.
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -33,15 +33,15 @@ Examples:
   kraftlens shell /var/lib/kafka ls /image/topics/byName
   kraftlens shell --compat --snapshot FILE cat /image/provenance")]
 pub(crate) struct ShellArgs {
-    /// What to read: a directory, file or archive, or - for stdin
+    /// Directory, file or archive to read, or - for stdin
     #[arg(required_unless_present = "snapshot")]
     path: Option<OsString>,
 
-    /// A command with its arguments; without one a prompt opens
+    /// A command and its arguments; omit it to open a prompt
     #[arg(value_name = "COMMAND", trailing_var_arg = true)]
     words: Vec<OsString>,
 
-    /// The same as PATH, as kafka-metadata-shell has it
+    /// Same as PATH, for compatibility with Kafka's shell
     #[arg(long, short, value_name = "FILE")]
     snapshot: Option<PathBuf>,
 
@@ -53,14 +53,14 @@ pub(crate) struct ShellArgs {
     pub(crate) at: At,
 }
 
-/// Runs one of the four commands that are also of the command line, as Kafka's shell does.
+/// Runs ls, cat, find or tree as Kafka's shell does.
 pub(crate) fn batch(path: &Path, name: &str, nodes: &[String], common: &Common, console: &mut Console<'_>) -> Answer {
     let words: Vec<String> = std::iter::once(name.to_owned()).chain(nodes.iter().cloned()).collect();
     kafka::batch(path, &words, common, console)
 }
 
 pub(crate) fn run(args: &ShellArgs, common: &Common, console: &mut Console<'_>) -> Answer {
-    // With --snapshot every word is of the command.
+    // With --snapshot every word belongs to the command.
     let (path, first) = match (&args.snapshot, &args.path) {
         (Some(file), first) => (file.as_path(), first.as_ref()),
         (None, Some(path)) => (Path::new(path), None),
@@ -94,7 +94,7 @@ pub(crate) fn run(args: &ShellArgs, common: &Common, console: &mut Console<'_>) 
     Ok(Outcome { failed: after == After::Failed, ..Outcome::of(state.problems()) })
 }
 
-// What was found in the bytes was told before the first line: the end of a prompt is a success.
+// Damage was reported before the first prompt, so leaving the shell is a success.
 fn prompted(shell: &mut dyn Commands, console: &mut Console<'_>) -> Answer {
     let failed = prompt::run(shell, console)?;
     Ok(Outcome { failed, ..Outcome::default() })
@@ -103,9 +103,9 @@ fn prompted(shell: &mut dyn Commands, console: &mut Console<'_>) -> Answer {
 /// What is left to do after a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum After {
-    /// Go on; all was answered.
+    /// The command succeeded.
     Done,
-    /// Go on; something was refused or not there.
+    /// The command failed; the shell continues.
     Failed,
     /// End.
     Exit,
@@ -131,6 +131,6 @@ trait Commands {
     /// Says why a line could not be run, unless that ends the prompt.
     fn complain(&self, failure: Failure, console: &mut Console<'_>) -> Result<(), Failure>;
 
-    /// What a line, as far as it was typed, may go on with.
+    /// Completes a partly typed line.
     fn complete(&self, line: &str) -> Candidates;
 }

@@ -16,7 +16,7 @@ use clap::error::ErrorKind;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-/// What only the prompt has.
+/// Commands that exist only at the prompt.
 const PROMPT: [Own; 6] = [
     ("cd", "[NODE]", "Change directory (default: the root)"),
     ("pwd", "", "Print the current directory"),
@@ -26,7 +26,7 @@ const PROMPT: [Own; 6] = [
     ("exit", "", "Exit, like Ctrl-D"),
 ];
 
-/// Of the command line, and not of the prompt.
+/// Commands that are not available at the prompt.
 const ABSENT: [&str; 5] = ["shell", "help", "completions", "complete", "pages"];
 
 /// Our shell over one state.
@@ -48,7 +48,7 @@ impl<'a> OurShell<'a> {
         Self { path, common, state, at: "/".to_owned(), command: cli::prompt_command(), own: PROMPT.to_vec() }
     }
 
-    /// As the browser has it: the arrows bring lines back there, and `history` is that of an object alone.
+    /// The variant for the browser, where `history` always means an object's history.
     #[cfg(feature = "tui")]
     pub(super) fn in_browser(mut self) -> Self {
         self.own.retain(|(name, ..)| *name != "history");

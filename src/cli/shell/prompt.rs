@@ -1,4 +1,4 @@
-//! The prompt: reads lines, completes them, keeps them, and hands them on.
+//! The prompt: line editing, completion and history.
 
 use super::{After, Commands};
 use crate::cli::console::Console;
@@ -19,8 +19,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 const PROMPT: &str = ">> ";
 
-/// Takes lines until the input ends or one says so. True when a line of an input that is no terminal
-/// was not answered.
+/// Runs lines until EOF or `exit`. Returns true if a line from non-interactive input failed.
 pub(super) fn run(shell: &mut dyn Commands, console: &mut Console<'_>) -> Result<bool, Failure> {
     if io::stdin().is_terminal() { at_terminal(shell, console).map(|()| false) } else { piped(shell, console) }
 }
@@ -29,7 +28,7 @@ fn piped(shell: &mut dyn Commands, console: &mut Console<'_>) -> Result<bool, Fa
     let mut lines = Vec::new();
     let mut failed = false;
     for line in io::stdin().lock().lines() {
-        // Lines that are no UTF-8 lead nowhere.
+        // Invalid UTF-8 cannot match anything.
         let Ok(line) = line else { break };
         let words = shell.words(&line);
         lines.push(line);
@@ -140,7 +139,7 @@ fn interrupts() -> Arc<AtomicBool> {
     stop
 }
 
-/// Writes until it is told to stop.
+/// A writer that fails after Ctrl-C.
 struct Stoppable<'a> {
     out: &'a mut dyn Write,
     stop: &'a AtomicBool,
@@ -159,7 +158,7 @@ impl Write for Stoppable<'_> {
     }
 }
 
-/// The file of earlier lines, once a line was added. Whatever goes wrong with it, the prompt goes on without.
+/// The history file. Errors are ignored: the prompt works without it.
 #[derive(Default)]
 struct Kept {
     file: Option<Option<PathBuf>>,

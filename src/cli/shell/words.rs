@@ -7,14 +7,13 @@ use clap::{Arg, Command};
 pub(super) struct Word {
     /// The byte that it begins at.
     pub(super) at: usize,
-    /// What it says, quotes that are of the line alone taken away.
+    /// The word without its shell quotes.
     pub(super) text: String,
-    /// Whether the line ends inside it, in open quotes or right behind it.
+    /// Whether the line ends inside it, in open quotes or right after it.
     pub(super) open: bool,
 }
 
-/// The places of the words of a line that are neither its command, nor flags, nor values of flags; and the
-/// flag that the end of the line is a value of, if it is one.
+/// The indexes of the positional arguments, and the flag that still awaits a value, if any.
 pub(crate) fn operands<'c>(program: &'c Command, words: &[String]) -> (Vec<usize>, Option<&'c Arg>) {
     let command = words.first().and_then(|name| program.find_subcommand(name));
     let own = command.into_iter().flat_map(Command::get_arguments);
@@ -42,8 +41,7 @@ pub(crate) fn is_awaited(flag: &Arg, word: &str) -> bool {
     is_named && flag.get_action().takes_values()
 }
 
-/// Where in a line its PATH belongs, if it takes one: behind the command; behind the KIND of `list`; and in `diff OTHER`
-/// behind the other one, so that this shows what became of that.
+/// Where to insert the implicit PATH: after the command, after the KIND of `list`, or after the other path of `diff`.
 pub(super) fn place_of_path(program: &Command, words: &[String]) -> Option<usize> {
     let name = words.first()?;
     let mut arguments = program.find_subcommand(name)?.get_arguments();
@@ -52,9 +50,8 @@ pub(super) fn place_of_path(program: &Command, words: &[String]) -> Option<usize
     Some(other.filter(|_| ["diff", "list"].contains(&name.as_str())).unwrap_or(0).saturating_add(1))
 }
 
-/// Splits at blanks. Double quotes keep blanks together and stay, for they are of the path: a component
-/// in them is taken as it is. A word in single quotes is all that is between them. A word in double
-/// quotes that begins with a slash is a whole path between them, as people write it elsewhere.
+/// Splits at spaces. Double quotes group words and are kept, because they mark a literal path component. Single quotes
+/// are removed, and so are double quotes around a whole absolute path.
 pub(super) fn ours(line: &str) -> Vec<Word> {
     let mut words = Vec::new();
     let mut rest = line.char_indices().peekable();

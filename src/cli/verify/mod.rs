@@ -20,17 +20,17 @@ use clap::{Args, ValueEnum};
 use report::Document;
 use std::path::{Path, PathBuf};
 
-/// Check only the files for damage, and show what Kafka does then
+/// Check files or a backup for damage, and whether Kafka starts
 ///
-/// Every byte is read: batches, records, finished snapshots, and the files beside the log. The last batch of a running node
-/// may be cut, which is a warning. The log is replayed up to the newest snapshot, to see that both hold the same.
+/// Reads every byte of the segments, snapshots and related files, and checks that the newest snapshot matches the log.
+/// An incomplete last batch is normal on a running node, and only a warning.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kraftlens verify /var/lib/kafka
   kraftlens verify 00000000000000004711-0000000003.checkpoint")]
 pub(crate) struct VerifyArgs {
-    /// What to read: a directory, file or archive, or - for stdin
+    /// Directory, file or archive to read, or - for stdin
     #[arg(default_value = ".", hide_default_value = true)]
     path: PathBuf,
 
@@ -43,7 +43,6 @@ pub(crate) struct VerifyArgs {
     format: VerifyFormat,
 }
 
-/// The formats of `verify`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum VerifyFormat {
     /// Readable text; the layout may change
@@ -55,11 +54,10 @@ enum VerifyFormat {
 /// How many copies are checked: more than the nodes of nearly any cluster.
 const MOST: usize = 100;
 
-/// A copy that was checked.
 struct Verified {
     path: PathBuf,
     report: Report,
-    /// Those of the report, as a start makes them weigh.
+    /// The report's problems, with severities adjusted for their effect at startup.
     problems: Vec<Problem>,
 }
 
@@ -79,7 +77,7 @@ pub(crate) fn run(args: &VerifyArgs, common: &Common, console: &mut Console<'_>)
             }
             folders
         }
-        // Whoever opens it hears what is wrong.
+        // Any error is reported when the path is opened.
         _ => vec![args.path.clone()],
     };
     let mut outcome = Outcome { is_judged: true, is_told: args.format == VerifyFormat::Text, ..Outcome::default() };
@@ -131,7 +129,7 @@ fn check(path: &Path, common: &Common) -> Result<Verified> {
     progress.end();
     let mut report = report?;
     if report.folder.is_some() {
-        // That from which the node starts.
+        // The snapshot that the node starts from.
         report.proofs = prove(path, &common.options(), 1, &mut report.problems)?;
     }
     let mut problems: Vec<Problem> = report.problems.kept().to_vec();

@@ -1,4 +1,4 @@
-//! `verify` for people: what is wrong, then what was checked.
+//! The page of `verify`: what is wrong, then what was checked.
 
 use crate::diagnosis::Cause;
 use crate::page::{Page, Row, Tone};
@@ -8,7 +8,7 @@ use crate::verify::{Checked, Proof, Report, Role, Verdict};
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// `problems` are those of the report, as a start makes them weigh.
+/// `problems` have their severities adjusted for their effect at startup.
 pub(super) fn page(report: &Report, problems: &[Problem]) -> Page {
     let mut page = Page::default();
     let folder = report.folder.as_deref();
@@ -31,7 +31,7 @@ pub(super) fn page(report: &Report, problems: &[Problem]) -> Page {
     page
 }
 
-/// Thousands of one kind have one cause: of each kind the first are shown with all that is known.
+/// Thousands of similar problems usually have one cause, so only the first of each kind are shown.
 fn list(problems: &[Problem], report: &Report, page: &mut Page) {
     const SHOWN: u64 = 5;
     let mut shown: BTreeMap<(Code, Severity), u64> = BTreeMap::new();

@@ -24,16 +24,16 @@ struct CopyReport<'a> {
     path: String,
     /// The metadata directory; null when one file was given.
     directory: Option<String>,
-    /// `sound`, `warnings`, `inconsistent` (all reads, and the state breaks a rule) or `damaged`.
+    /// `sound`, `warnings`, `inconsistent` (readable, but the state breaks a rule) or `damaged`.
     verdict: &'static str,
     checked: Totals,
     counts: Vec<Count>,
-    /// What Kafka does at its next start, in its order; empty when it opens all.
+    /// What Kafka does at its next start, in order; empty if it loads everything.
     at_start: Vec<Start>,
-    /// Whether each snapshot is what the log gives.
+    /// Whether each snapshot matches the log.
     proofs: Vec<Proved>,
     files: Vec<File>,
-    /// What hinders a start first, then by severity.
+    /// Problems that prevent a start first, then by severity.
     problems: &'a [Problem],
 }
 
@@ -52,7 +52,7 @@ struct Start {
 #[serde(rename_all = "camelCase")]
 struct Proved {
     path: String,
-    /// The last offset that it stands for.
+    /// The last offset that it contains.
     offset: Offset,
     epoch: Epoch,
     /// `equal`, `differs` or `unproven`.
@@ -72,7 +72,7 @@ struct File {
     kind: &'static str,
     /// `used`, `ignored` (checked, but not part of the state), `beside` or `unread`.
     role: &'static str,
-    /// Why it is no part of the state, or was not read.
+    /// Why it is not part of the state, or was not read.
     why: Option<String>,
     size: u64,
     batches: u64,

@@ -35,7 +35,7 @@ pub(crate) struct Comparison {
     pub(crate) clusters: Vec<ClusterReport>,
     pub(crate) namesakes: Vec<Namesakes>,
     pub(crate) same_directory: Vec<[usize; 2]>,
-    /// Snapshots of one name that hold different states.
+    /// Snapshots with the same name that hold different states.
     pub(crate) snapshots: Vec<SnapshotsReport>,
 }
 

@@ -1,4 +1,4 @@
-//! The bytes of a record beside the fields that they make: whichever is chosen, the other is seen.
+//! A hex view of a record next to its fields, with linked selection.
 //!
 //! ```text
 //! 49 bytes at byte 4711 of 00000000000000000000.log
@@ -26,12 +26,12 @@ use crate::tui::theme::Role;
 use ratatui::style::Modifier;
 use std::ops::Range;
 
-/// Bytes in a line, the first number that has room.
+/// Bytes per line; the first that fits is used.
 const WIDTHS: [usize; 3] = [16, 8, 4];
 
 const GAP: usize = 2;
 
-/// Bytes of the largest record that is taken apart: a key must be answered at once.
+/// Larger records are not decoded, to keep the browser responsive.
 const LARGEST: u32 = 1 << 18;
 
 /// How an area is shared.
@@ -45,7 +45,6 @@ struct Shape {
     fields: usize,
 }
 
-/// A field of the record.
 #[derive(Clone, Debug)]
 struct Field {
     /// Whether it is one of the record rather than of its frame.
@@ -58,7 +57,6 @@ struct Field {
     has_parts: bool,
 }
 
-/// The bytes of a record on the screen.
 #[derive(Clone, Debug)]
 pub(super) struct Bytes {
     at: RecordRef,
@@ -69,9 +67,9 @@ pub(super) struct Bytes {
     /// None for those of a secret.
     bytes: Vec<Option<u8>>,
     fields: Vec<Field>,
-    /// The chosen field.
+    /// The selected field.
     list: List,
-    /// The chosen byte, which is one of that field.
+    /// The selected byte, which is one of that field.
     cursor: usize,
     /// The first line of bytes on the screen.
     top: usize,
@@ -117,7 +115,7 @@ impl Bytes {
         };
         let mut pane =
             Self { at, place, start, bytes, fields, list: List::default(), cursor: 0, top: 0, shape: Shape::default() };
-        // What the record says is looked for, not its frame.
+        // Start at the payload, not the frame.
         let first = pane.fields.iter().position(|field| field.is_data);
         pane.list.settle(pane.fields.len(), 0);
         pane.list.begin_at(first.unwrap_or(0));
@@ -167,7 +165,7 @@ impl Bytes {
         }
     }
 
-    /// Does what a key asks for. Whether it had a use for it.
+    /// Handles a command. Returns whether it was used.
     pub(super) fn act(&mut self, command: Command, height: usize) -> bool {
         match command {
             Command::Left if self.cursor == 0 => return false,
@@ -204,7 +202,7 @@ impl Bytes {
         end.to_string().len()
     }
 
-    /// Shares an area among fields and bytes, and brings what is chosen into both.
+    /// Shares an area among fields and bytes, and brings what is selected into both.
     pub(super) fn fit(&mut self, (width, height): (usize, usize)) {
         let needs = |each: &usize| {
             let hex = each.saturating_mul(3);
@@ -282,7 +280,7 @@ impl Bytes {
         let width = widest.unwrap_or(0).min(most);
         for (line, (at, field)) in (1..).zip(shown()) {
             let mut pen = canvas.line(line);
-            // The end of a name says most.
+            // Keep the end of a long name.
             pen.write_cell(&cut_start(&field.name, width), width, false, label);
             pen.skip(GAP);
             pen.write(&field.says, text);

@@ -1,4 +1,4 @@
-//! Fields as text, escaped, folded to a width.
+//! Fields as text, escaped, wrapped to a width.
 //!
 //! ```text
 //! id                    1
@@ -25,7 +25,7 @@ struct Fact {
 /// A line of the pane.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Line {
-    /// Blanks before the label or, without one, before the value.
+    /// Spaces before the label or, without one, before the value.
     indent: usize,
     /// The name of the fact; empty on the lines that follow.
     label: String,
@@ -45,7 +45,7 @@ pub(super) struct Text {
 }
 
 impl Text {
-    /// The text of facts before it is folded: it has no lines yet.
+    /// The text of facts before it is wrapped: it has no lines yet.
     pub(super) fn new(facts: &Fields) -> Self {
         let facts = facts.lines().into_iter().map(|line| Fact {
             depth: line.depth,
@@ -55,7 +55,7 @@ impl Text {
         Self { facts: facts.collect(), ..Self::default() }
     }
 
-    /// What is to be copied of it, escaped: the value where it has one, else all facts, a line each.
+    /// The escaped text to copy: the value if there is one, otherwise all fields.
     pub(super) fn copied(&self) -> String {
         if let Some(value) = self.facts.iter().find(|f| f.depth == 0 && f.label == "value") {
             return value.value.clone();
@@ -75,7 +75,7 @@ impl Text {
         (all > height).then(|| format!("{last} of {all}"))
     }
 
-    /// Folds to a width, unless it is folded to it already.
+    /// Wraps to a width, unless it is wrapped to it already.
     pub(super) fn fold(&mut self, width: usize) {
         if width == self.width {
             return;
@@ -156,7 +156,7 @@ fn fold_fact(fact: &Fact, column: usize, width: usize, lines: &mut Vec<Line>) {
     };
     let room = |from: usize| width.saturating_sub(from);
     if fact.label.is_empty() {
-        // A row of a table: what does not fit goes on a little deeper.
+        // A table row wraps with a deeper indent.
         let mut pieces = wrap(&fact.value, room(indent.saturating_add(2))).into_iter();
         let mut at = indent;
         if let Some(first) = pieces.next() {
@@ -169,7 +169,7 @@ fn fold_fact(fact: &Fact, column: usize, width: usize, lines: &mut Vec<Line>) {
     let label_end = indent.saturating_add(display_width(&fact.label)).saturating_add(2);
     let beside = label_end.saturating_add(display_width(&fact.value));
     if label_end > column && beside <= width {
-        // A short value stands out of the column rather than alone.
+        // A short value stays on the label's line, out of alignment.
         lines.push(line(&fact.label, label_end, &fact.value));
         return;
     }
@@ -177,7 +177,7 @@ fn fold_fact(fact: &Fact, column: usize, width: usize, lines: &mut Vec<Line>) {
     let longest = fact.value.split(' ').map(display_width).max().unwrap_or(0);
     let is_broken = (room(column).saturating_add(1)..=below).contains(&longest);
     if (label_end > column || is_broken) && !fact.value.is_empty() {
-        // The label is too long for the column, or an id for what is behind it: the value stands below.
+        // The label or value is too long, so the value goes on the next line.
         for piece in wrap(&fact.label, room(indent)) {
             lines.push(line(piece, 0, ""));
         }

@@ -1,4 +1,4 @@
-//! Every change of an object, the last one first. It is read beside the screen, from the earliest moment that
+//! Every change of an object, the last one first. It is read in the background, from the earliest moment that
 //! the files lead to.
 
 use crate::history::{Bounds, Event, History};
@@ -85,13 +85,13 @@ impl Changes {
         self.task.is_some()
     }
 
-    /// The offset of the record that made the chosen change.
+    /// The offset of the record that made the selected change.
     pub(super) fn chosen(&self) -> Option<Offset> {
         let line = self.lines.get(self.list.cursor())?;
         self.found.as_ref()?.0.get(line.change)?.offset
     }
 
-    /// Does what a key asks for. Whether it had a use for it.
+    /// Handles a command. Returns whether it was used.
     pub(super) fn act(&mut self, command: Command, height: usize) -> bool {
         let by = moved(command, height);
         self.list.step(by.unwrap_or(0));
@@ -102,7 +102,7 @@ impl Changes {
         self.list.choose_line(line);
     }
 
-    /// Takes the answer when it is there, and folds it to a width.
+    /// Takes the answer when it is there, and wraps it to a width.
     pub(super) fn fit(&mut self, (width, height): (usize, usize)) {
         if let Some(found) = answer(&mut self.task) {
             self.found = Some(found);
@@ -151,7 +151,7 @@ impl Changes {
     }
 }
 
-/// The changes of an object in a log. None when it was stopped.
+/// The changes of an object in a log. None if canceled.
 fn read(log: &Arc<Log>, query: Query, secrets: Secrets, watch: &Watch) -> Option<Found> {
     let mut told = VecDeque::new();
     let mut all = 0usize;

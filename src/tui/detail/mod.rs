@@ -1,5 +1,4 @@
-//! The details: all that is known of the chosen object, the bytes of the record that set it, and its
-//! history, a page each.
+//! The detail pane, with three pages: fields, raw record and history.
 
 mod bytes;
 mod facts;
@@ -30,7 +29,6 @@ pub(super) enum Page {
     History,
 }
 
-/// The detail of an object.
 #[derive(Debug)]
 pub(super) struct Detail {
     pub(super) object: Object,
@@ -63,7 +61,6 @@ fn why_offline(node: &Node, tree: &Tree<'_>, image: &Image) -> Option<String> {
 }
 
 impl Detail {
-    /// All that is known of an object.
     pub(super) fn of(object: Object, world: &World) -> Self {
         let tree = world.tree();
         let (path, record, mut facts) = match &object {
@@ -93,12 +90,11 @@ impl Detail {
         }
     }
 
-    /// What is to be copied of it, escaped.
     pub(super) fn text(&self) -> String {
         self.facts.copied()
     }
 
-    /// What `kraftlens` takes to print the page, PATH left out; none when nothing prints it.
+    /// The equivalent command without PATH, if there is one.
     pub(super) fn command_line(&self, world: &World) -> Option<Vec<String>> {
         let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
         let path = match &self.object {
@@ -120,7 +116,7 @@ impl Detail {
             (Page::Facts, None) if !is_record => return None,
             (Page::Facts | Page::Bytes, _) => {}
         }
-        // Those of a snapshot all have one offset.
+        // All records of a snapshot share one offset.
         let origin = world.state.image().log().origin(self.record?);
         let offset = origin.filter(|origin| !origin.in_checkpoint)?.offset;
         let offset = offset.to_string();
@@ -131,7 +127,7 @@ impl Detail {
         Some(line)
     }
 
-    /// What stands over the pane.
+    /// The title of the pane.
     pub(super) fn title(&self, height: usize) -> String {
         let (name, count) = match self.page {
             Page::Facts => ("details", self.facts.seen(height)),
@@ -144,13 +140,12 @@ impl Detail {
         }
     }
 
-    /// Whether it waits for work beside the screen.
+    /// Whether it waits for background work.
     pub(super) fn is_busy(&self) -> bool {
         self.page == Page::History && self.history.as_ref().is_some_and(Changes::is_busy)
     }
 
-    /// Turns to a page and fits it to the pane. What a page needs is worked out when it is first seen; a
-    /// history that is left is no longer read.
+    /// Switches to a page and fits it to the pane. Pages load lazily; leaving the history cancels its task.
     pub(super) fn settle(&mut self, page: Page, world: &World, size: (usize, usize)) {
         self.page = page;
         match page {
@@ -181,7 +176,7 @@ impl Detail {
         }
     }
 
-    /// What the history is to be of.
+    /// The object whose history is shown.
     fn query(&self, world: &World) -> Option<Query> {
         match &self.object {
             Object::Node(node) => Some(Query::path(&world.tree().path(node))),
@@ -190,7 +185,7 @@ impl Detail {
         }
     }
 
-    /// Does what a key asks for that is pressed in the pane. None when it has no use for it.
+    /// Handles a command; None if it does not apply.
     pub(super) fn act(&mut self, command: Command, height: usize) -> Option<Step> {
         let was_used = match (self.page, &mut self.bytes, &mut self.history) {
             (Page::Bytes, Some(bytes), _) => {
@@ -256,7 +251,7 @@ impl Detail {
     }
 }
 
-/// What is known of a node, and of a directory what is in it. Where an object comes from stands above it.
+/// The fields of a node without its origin, or a summary of a directory.
 fn about(tree: &Tree<'_>, node: &Node) -> Fields {
     let known = tree.fields(node, &Derived::of(tree.state())).into_iter();
     let mut fields: Fields = known.filter(|field| !field.name.starts_with("origin")).collect();
@@ -267,7 +262,7 @@ fn about(tree: &Tree<'_>, node: &Node) -> Fields {
     fields
 }
 
-/// What a record is about, as a history is asked for. Raw.
+/// The object of a record, as an unescaped history query.
 fn object_of(at: RecordRef, world: &World) -> Option<String> {
     let names = TopicNames::of(world.state.image());
     let object = look(world.state.image().log(), at, &names, |step| match &step.about.id {
@@ -277,7 +272,7 @@ fn object_of(at: RecordRef, world: &World) -> Option<String> {
     object.filter(|object| !object.is_empty())
 }
 
-/// Where a record stands, in words: `offset 163`.
+/// The position of a record: `offset 163`.
 fn path_of(at: RecordRef, world: &World) -> String {
     match world.state.image().log().origin(at) {
         Some(origin) if !origin.in_checkpoint => format!("offset {}", origin.offset),

@@ -1,11 +1,11 @@
-//! What is said, or the path of what is chosen; and what is being typed, or the keys that work here.
+//! The footer: a message or the selected path, then the prompt or the available keys.
 //!
 //! ```text
 //! /image/topics/byName/orders/0
 //! Enter open  / filter  d details  H history  : go to  ? help  q close
 //! ```
 //!
-//! What is said is never cut: where it is longer than its line, it takes those above.
+//! A long message is not truncated; it grows upwards.
 
 use crate::text::{display_width, escape};
 use crate::tui::browser::Browser;
@@ -54,7 +54,7 @@ pub(super) fn draw(
 
 /// Writes a text over the last lines of an area, as many as it needs.
 pub(super) fn say(text: &str, style: Style, area: Rect, buffer: &mut Buffer) {
-    /// The most lines: behind them one wants to go on looking.
+    /// The line limit, so that the view stays visible.
     const MOST: usize = 6;
     if text.is_empty() {
         return;
@@ -77,7 +77,7 @@ pub(super) fn say(text: &str, style: Style, area: Rect, buffer: &mut Buffer) {
     }
 }
 
-/// The keys of what works here, as many as fit, whole; before the last ones, which are always there.
+/// As many key hints as fit, followed by the permanent ones.
 pub(super) fn hints(offers: &[Command], last: &[Command], close: &str, theme: Theme, area: Rect, buffer: &mut Buffer) {
     let hint = |command: &Command| {
         let binding = binding(*command)?;
@@ -105,7 +105,7 @@ pub(super) fn hints(offers: &[Command], last: &[Command], close: &str, theme: Th
     }
 }
 
-/// A prompt: the end of what is typed stays in sight. The column of the cursor.
+/// Draws a prompt, scrolled to keep the cursor visible. Returns the cursor column.
 pub(super) fn prompt(sign: &str, line: &LineEditor, theme: Theme, pen: &mut Pen<'_>) -> u16 {
     pen.write(sign, theme.style(Role::Key));
     let (before, after) = line.parts();

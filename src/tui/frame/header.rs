@@ -1,4 +1,4 @@
-//! Who the state is of and whether anything is wrong, the main views, and the rules above the panes.
+//! The header: node, health, tabs and pane titles.
 //!
 //! ```text
 //! controller 3001 · 2026-01-01 00:00:03, 2 days ago · MkU3…            ✗ 2 errors
@@ -24,7 +24,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::widgets::{Tabs, Widget as _};
 
-/// What stands between two parts.
+/// The separator between parts.
 const JOINT: &str = " · ";
 
 pub(super) fn draw(browser: &Browser, theme: Theme, layout: &Layout, buffer: &mut Buffer) {
@@ -37,7 +37,7 @@ pub(super) fn draw(browser: &Browser, theme: Theme, layout: &Layout, buffer: &mu
         None if browser.is_judging() => pen.write_right(" checking …", theme.style(Role::Faint)),
         None => {}
     }
-    // A part that is cut says nothing, or something else.
+    // Drop a part rather than truncate it.
     for (at, part) in who(&browser.world).iter().enumerate() {
         let part = [if at > 0 { JOINT } else { "" }, part].concat();
         if at > 0 && display_width(&part) > pen.left() {
@@ -55,7 +55,7 @@ pub(super) fn draw(browser: &Browser, theme: Theme, layout: &Layout, buffer: &mu
     rules(browser, theme, layout, buffer);
 }
 
-/// Whose state it is and of when, the most telling first, escaped.
+/// The node and time, most important first, escaped.
 fn who(world: &World) -> Vec<String> {
     let state: &State = &world.state;
     let (log, cluster) = (state.image().log(), state.image().cluster());
@@ -87,8 +87,7 @@ fn who(world: &World) -> Vec<String> {
     parts.map(|part| escape(&part).into_owned()).collect()
 }
 
-/// What stands on the tabs, and how many blanks between them. Where there is little room, only the chosen one has a
-/// name.
+/// The tab labels and their spacing. On a narrow screen only the current tab has a name.
 fn titles(current: Option<ViewId>, width: usize) -> (Vec<String>, usize) {
     let title = |is_named: &dyn Fn(ViewId) -> bool| -> Vec<String> {
         let tabs = VIEWS.iter().take(TABS);
@@ -106,7 +105,7 @@ fn titles(current: Option<ViewId>, width: usize) -> (Vec<String>, usize) {
     }
 }
 
-/// The view whose tab stands in a column.
+/// The view whose tab is at a column.
 pub(in crate::tui) fn tab_at(current: Option<ViewId>, width: u16, column: u16) -> Option<ViewId> {
     let (titles, gap) = titles(current, width.into());
     let mut end = 0usize;
@@ -117,7 +116,7 @@ pub(in crate::tui) fn tab_at(current: Option<ViewId>, width: u16, column: u16) -
     VIEWS.get(found?).map(|entry| entry.id)
 }
 
-/// A heavy rule is over the pane that has the keys.
+/// The focused pane gets a heavy rule.
 fn rules(browser: &Browser, theme: Theme, layout: &Layout, buffer: &mut Buffer) {
     let line = layout.rules;
     let over = |pane: Rect| Rect::new(pane.x, line.y, pane.width, 1);
@@ -130,7 +129,7 @@ fn rules(browser: &Browser, theme: Theme, layout: &Layout, buffer: &mut Buffer) 
         if let Some(percent) = view.busy() {
             behind = format!("{behind} … {percent}%");
         }
-        // Two dashes and the blanks around the title. Where one is stands at the end of the way.
+        // Two dashes and the padding. Keep the end of the breadcrumbs.
         let room = usize::from(pane.width).saturating_sub(display_width(&behind).saturating_add(4));
         let title = format!("{}{behind}", cut_start(&browser.crumbs(), room));
         let focused = browser.focus == Focus::View;

@@ -26,7 +26,7 @@ const SIGNS: &[(Sign, &str)] = &[
     (Sign::Decommissioned, "a decommissioned controller"),
 ];
 
-/// What works wherever one is.
+/// Commands that work in every view.
 const EVERYWHERE: &[Command] =
     &[Command::GoTo, Command::Back, Command::Close, Command::Healthy, Command::Mark, Command::ShellLine];
 

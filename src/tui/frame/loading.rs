@@ -1,4 +1,4 @@
-//! What is being read while nothing can be shown yet.
+//! The loading screen.
 //!
 //! ```text
 //! reading … 45%                                              q: quit

@@ -1,5 +1,4 @@
-//! Draws the model: what stands around the view, the detail beside it, and what stands in place of both.
-//! Every text is cut to its area here, and is escaped before it comes here.
+//! Draws the model: header, view, details, footer and popups. Text arrives escaped, and is truncated here.
 
 mod footer;
 pub(super) mod header;
@@ -107,7 +106,7 @@ pub(super) fn draw(model: &Model, theme: Theme, frame: &mut Frame<'_>) {
     }
 }
 
-/// What a view has of its pane. What commands print may need all of it.
+/// The area left for the view. Command output may need the full width.
 pub(super) fn beside_scrollbar(pane: Rect, view: &dyn View) -> Rect {
     Rect { width: pane.width.saturating_sub(u16::from(!view.is_output())), ..pane }
 }

@@ -1,4 +1,4 @@
-//! The time bar: the moment that is looked at, where it is in the log, and what happened there.
+//! The time bar: the moment being shown, where it is in the log, and what happened there.
 //!
 //! ```text
 //! 2026-01-01 14:00:03 (offset 1,234) · led by 3001        ├───────●────┼─┤

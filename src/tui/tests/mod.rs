@@ -104,7 +104,7 @@ fn keys(model: &mut Model, text: &str) {
     }
 }
 
-/// The path of the chosen object, the row it stands on, the top row.
+/// The path of the selected object, the row it stands on, the top row.
 fn place(model: &Model) -> (&str, usize, usize) {
     match &model.content {
         Content::Ready(b) => {
@@ -263,7 +263,7 @@ fn a_mark_stands_out_with_and_without_colours() {
         terminal.draw(|frame| frame::draw(&model, theme, frame)).unwrap();
         let buffer = terminal.backend().buffer();
         let signs: Vec<_> = buffer.content().iter().filter(|cell| cell.symbol() == "⊘").collect();
-        // beside cluster, controllers, marks and the one controller; the chosen row has its own style
+        // beside cluster, controllers, marks and the one controller; the selected row has its own style
         assert_eq!(signs.len(), 4);
         let styled = |cell: &&&ratatui::buffer::Cell| cell.fg == colour && cell.modifier.contains(Modifier::BOLD);
         assert!(signs.iter().filter(styled).count() >= 3, "{theme:?}");

@@ -30,7 +30,7 @@ const PICTURES: &[(&str, &str, (u16, u16), &str)] = &[
     ("configs", STATIC, (110, 18), "55/log.retention"),
 ];
 
-/// Text and background of a cell, as GitHub's dark theme has the terminal's colours.
+/// Text and background of a cell, as GitHub's dark theme has the terminal's colors.
 fn colours(cell: &Cell) -> [String; 2] {
     let text = match cell.fg {
         Color::Reset if cell.modifier.contains(Modifier::DIM) => [0x8b, 0x94, 0x9e],

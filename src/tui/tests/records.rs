@@ -40,7 +40,7 @@ fn records_are_walked_filtered_and_jumped_to() {
         ("/UNREG", "offset 195"),
         ("<C-u>payments-4", "offset 230"),
         ("<Enter>k", "offset 212"),
-        // the row stays chosen when the others come back
+        // the row stays selected when the others come back
         ("<Esc>", "offset 212"),
         ("j", "offset 213"),
         // the filter that is left leads back to where it began
@@ -135,7 +135,7 @@ fn secrets_are_masked_in_bytes_too() {
     }
 }
 
-/// A filter that finds nothing leads nowhere: leaving it comes back to the record that was chosen.
+/// A filter that finds nothing leads nowhere: leaving it comes back to the record that was selected.
 #[test]
 fn a_filter_that_finds_nothing_leaves_the_place() {
     let mut model = opened(DYNAMIC, (120, 40));

@@ -218,7 +218,7 @@ fn moments_of_a_log_that_was_cut_meanwhile_are_not_mixed_with_what_is_there() {
     assert_eq!(offset(&model), 200);
 }
 
-/// What is chosen in a table is followed through time, also past moments at which it does not exist.
+/// What is selected in a table is followed through time, also past moments at which it does not exist.
 #[test]
 fn the_chosen_row_stays_chosen_at_other_moments() {
     for text in ["2jj", ":partitions<Enter>jjjjjjj", ":partitions<Enter>/orders<Enter>jj", "3j"] {

@@ -89,7 +89,7 @@ fn filters_what_is_open() {
             ("<Enter>n", ("/image/topics/byName/pinned", 4, 0)),
             ("<Enter>", ("/image/topics/byName/pinned", 4, 0)),
             ("j", ("/image/topics/byName/pinned/0", 5, 0)),
-            // the row stays chosen when the others come back
+            // the row stays selected when the others come back
             ("<Esc>", ("/image/topics/byName/pinned/0", 20, 2)),
             ("/o", ("/quorum", 12, 0)),
         ],

@@ -198,7 +198,7 @@ fn what_a_filter_did_not_find_is_told_by_its_kind() {
     }
 }
 
-/// Lines that no node stands behind have a detail too.
+/// Lines that no node stands after have a detail too.
 #[test]
 fn configs_that_nobody_set_are_told_of() {
     let mut model = opened(DYNAMIC, (120, 40));
@@ -207,7 +207,7 @@ fn configs_that_nobody_set_are_told_of() {
     assert!(text.contains("broker 1 ") && text.contains("86400000"), "{text}");
 }
 
-/// The answers of work beside the screen come after the keys here, as on a busy machine.
+/// The answers of background work come after the keys here, as on a busy machine.
 #[test]
 fn keys_that_choose_wait_for_what_was_typed() {
     for (typed, crumbs, path) in [

@@ -70,7 +70,7 @@ fn anything_is_found_by_some_letters() {
         (":Kw2VS5wuTUquOQK7Rq2PBQ", &format!("{topic}/0")),
         (":brokers 2", "/image/cluster/brokers/2"),
         (":scram alice", "/image/scram/SCRAM-SHA-256/alice"),
-        // the first that was found is chosen by a key
+        // the first that was found is selected by a key
         (":topi<Down>", "/image/topics/byName/__transaction_state"),
     ] {
         keys(&mut model, text);

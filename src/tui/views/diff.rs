@@ -1,4 +1,4 @@
-//! What changed between two moments, or at the last step: an object a line, in the detail field by field.
+//! What changed between two moments, or at the last step: an object per line, in the detail field by field.
 
 use super::{Object, Step, View};
 use crate::diff::{Action, Danger, Difference, Risks, Selection, diff};
@@ -18,10 +18,10 @@ use std::sync::Arc;
 /// The most differences that are kept; the rest is counted.
 const KEPT: usize = 100_000;
 
-/// What its path takes at most over the differences to another state.
+/// The maximum width of the path in the title.
 const PATH: usize = 36;
 
-/// What the state on the screen is held against.
+/// What the state on the screen is compared with.
 #[derive(Clone, Debug)]
 pub(in crate::tui) enum Against {
     /// The mark; without one, what the last step changed.
@@ -32,15 +32,14 @@ pub(in crate::tui) enum Against {
 
 #[derive(Clone, Debug, Default)]
 struct Found {
-    /// The state before; none when only a step is told.
+    /// The state before; none when only a step is shown.
     before: Option<Arc<State>>,
-    /// What it is of, escaped.
+    /// Escaped.
     title: String,
     told: Arc<Vec<Told>>,
     all: usize,
 }
 
-/// Differences on the screen.
 #[derive(Debug)]
 pub(in crate::tui) struct DiffView {
     against: Against,
@@ -49,7 +48,7 @@ pub(in crate::tui) struct DiffView {
     found: Result<Found, String>,
     task: Option<Task<Result<Found, String>>>,
     filter: String,
-    /// Those that the filter left, when there is one.
+    /// The indexes that match the filter, if there is one.
     kept: Option<Vec<usize>>,
     sifting: Option<Task<Vec<usize>>>,
     list: List,
@@ -62,7 +61,6 @@ impl DiffView {
         Box::new(Self::against(Against::Mark, world))
     }
 
-    /// The differences to something.
     pub(in crate::tui) fn against(against: Against, world: &World) -> Self {
         let mut view = Self {
             against,
@@ -137,7 +135,7 @@ impl DiffView {
         self.found.as_ref().map_or(&[], |found| &found.told)
     }
 
-    /// Leaves those that have the letters of the filter. There may be many: beside the screen.
+    /// Applies the filter in the background.
     fn sift(&mut self, world: &World) {
         self.sifting = None;
         self.about = None;
@@ -188,7 +186,7 @@ impl DiffView {
     }
 }
 
-/// All that differs, the first of it in the order that is asked for. Nothing when it is not wanted any more.
+/// Computes the differences, keeping the first ones. None if canceled.
 fn compare(before: Arc<State>, after: &State, title: String, by_risk: bool, go_on: &dyn Fn() -> bool) -> Option<Found> {
     let risks = Risks::between(&before, after);
     let mut told = Vec::new();

@@ -1,4 +1,4 @@
-//! The configs that hold for a broker or a topic, with who set each.
+//! The effective configs of a broker or topic, and their sources.
 //!
 //! ```text
 //!   name                 value      set by
@@ -28,7 +28,7 @@ pub(super) enum Effective {
 }
 
 impl Effective {
-    /// Of what is chosen, when it is or belongs to a broker or topic.
+    /// Of what is selected, when it is or belongs to a broker or topic.
     pub(super) fn of(tree: &Tree<'_>, node: &Node) -> Option<Self> {
         match node {
             Node::Object(Id::Broker(id) | Id::StaticConfig(id, _)) | Node::BrokerStaticConfigs(id) => {
@@ -66,7 +66,7 @@ impl Effective {
         keys
     }
 
-    /// What each broker has a topic go by.
+    /// The setting that each broker applies to a topic.
     fn of_each(&self, tree: &Tree<'_>, key: &str) -> Vec<(i32, Setting)> {
         let Self::Topic(name) = self else {
             return Vec::new();
@@ -77,8 +77,7 @@ impl Effective {
         image.cluster().brokers().keys().filter_map(of).collect()
     }
 
-    /// The setting that holds, and whose; none where brokers differ, so that it depends on who holds a
-    /// replica.
+    /// The effective setting and its source; None if brokers differ.
     fn holds(&self, tree: &Tree<'_>, key: &str) -> Option<(i32, Setting)> {
         let image = tree.state().image();
         let configs = EffectiveConfigs::of(image, None);
@@ -106,7 +105,7 @@ fn resource(kind: ConfigResourceType, name: &str) -> Resource {
     Resource { kind: kind.0, name: name.into() }
 }
 
-/// Where a setting stands in the tree.
+/// The tree node of a setting.
 fn node(setting: &Setting, topic: &str, broker: i32) -> Option<Node> {
     let key: Arc<str> = setting.key.as_str().into();
     let dynamic = |kind, name: &str| Some(Node::Object(Id::Config(resource(kind, name), key.clone())));
@@ -191,7 +190,7 @@ impl Answer for Effective {
             let entry = entry(name, value, by, node);
             entries.push((by == "default", entry.with_facts(&key, facts)));
         }
-        // What somebody chose stands above what nobody did.
+        // Explicit settings come before defaults.
         entries.sort_by_key(|(is_default, _)| *is_default);
         Some(entries.into_iter().map(|(_, entry)| entry).collect())
     }

@@ -9,7 +9,6 @@ use crate::text::{escape, listed};
 use crate::tree::{Node, Sign, Tree, level_name};
 use crate::tui::work::Watch;
 
-/// Features and releases.
 #[derive(Debug)]
 pub(super) struct Features;
 

@@ -1,4 +1,4 @@
-//! Lines of texts in columns under their names: what all tables look like.
+//! Draws all tables.
 //!
 //! ```text
 //!    name     partitions▼  offline  out of sync
@@ -15,21 +15,20 @@ use ratatui::layout::Constraint;
 use ratatui::text::Line as Text;
 use ratatui::widgets::{Cell, Row, StatefulWidget as _, Table, TableState};
 
-/// Blanks between columns.
+/// Spaces between columns.
 const GAP: usize = 2;
-/// Columns of the screen before a line: its sign, and the gap behind that.
+/// Columns of the screen before a line: its sign, and the gap after that.
 const SIGN: usize = 3;
 
-/// A column on the screen.
 #[derive(Clone, Debug)]
 pub(in crate::tui) struct Head {
-    /// Which cell of a line stands in it.
+    /// The index of its cell in a line.
     pub(in crate::tui) cell: usize,
     pub(in crate::tui) name: String,
     pub(in crate::tui) width: usize,
-    /// Whether its cells stand at the right.
+    /// Whether it is right-aligned.
     pub(in crate::tui) right: bool,
-    /// Whether the end of a cell says most, as of a path.
+    /// Whether to truncate at the start, as for a path.
     pub(in crate::tui) by_end: bool,
 }
 
@@ -103,7 +102,6 @@ pub(in crate::tui) struct Line<'c> {
     pub(in crate::tui) sign: Option<Sign>,
     /// A text for each column, escaped.
     pub(in crate::tui) cells: &'c [String],
-    /// What all of it looks like.
     pub(in crate::tui) role: Role,
 }
 

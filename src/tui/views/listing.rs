@@ -1,5 +1,4 @@
-//! A list of lines that something works out: for answers that are no table of `tables`. Whoever has one
-//! gives an [`Answer`] and gets columns, a filter, the detail of what a line is about, and a way to it.
+//! A table of computed lines. Implement [`Answer`] to get columns, filtering, details and navigation.
 
 use super::grid::{self, Line};
 use super::output::OutputView;
@@ -26,7 +25,7 @@ pub(in crate::tui) struct Entry {
     pub(in crate::tui) cells: Vec<String>,
     /// What it is about, where that is a node.
     node: Option<Node>,
-    /// Else all that is known of it.
+    /// Otherwise its details.
     about: Option<SharedAbout>,
     /// The command whose answer Enter shows.
     command: Vec<String>,
@@ -49,7 +48,7 @@ impl Entry {
         Self { command: command.iter().map(|word| (*word).to_owned()).collect(), ..self }
     }
 
-    /// With what is known of it, where it is no node.
+    /// Adds details to an entry that is not a node.
     pub(in crate::tui) fn with_facts(mut self, path: &str, facts: Fields) -> Self {
         if self.node.is_none() {
             self.about = Some(Arc::new(About { path: path.to_owned(), record: None, facts }));
@@ -58,27 +57,26 @@ impl Entry {
     }
 }
 
-/// What works the lines out.
+/// Computes the lines.
 pub(in crate::tui) trait Answer: std::fmt::Debug + Send + Sync {
     /// What it is, escaped.
     fn crumb(&self) -> String;
 
-    /// The names of the columns, and what each takes at most.
+    /// The column names and maximum widths.
     fn columns(&self) -> &'static [(&'static str, usize)];
 
-    /// The lines, beside the screen. None when it saw that it was stopped.
+    /// Runs in the background. None if canceled.
     fn entries(&self, tree: &Tree<'_>, watch: &Watch) -> Option<Vec<Entry>>;
 
-    /// What is to be said where there are none.
+    /// The message for an empty table.
     fn nothing(&self) -> &'static str {
         "none"
     }
 
-    /// What `kraftlens` takes to print the same or the nearest to it, PATH left out.
+    /// The closest equivalent command, without PATH.
     fn command_line(&self) -> Vec<String>;
 }
 
-/// The lines on the screen.
 #[derive(Debug)]
 pub(in crate::tui) struct ListingView {
     answer: Arc<dyn Answer>,
@@ -88,7 +86,7 @@ pub(in crate::tui) struct ListingView {
 }
 
 impl ListingView {
-    /// Begins to work it out.
+    /// Starts computing the lines.
     pub(in crate::tui) fn open(answer: impl Answer + 'static, world: &World) -> Box<dyn View> {
         let mut view = Self { answer: Arc::new(answer), all: Vec::new(), lines: Sifted::under(1), task: None };
         view.renew(world);

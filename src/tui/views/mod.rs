@@ -36,7 +36,7 @@ use records::RecordsView;
 use table::TableView;
 use tree::TreeView;
 
-/// A view by its place in the registry.
+/// A view by its index in the registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum ViewId {
     Overview,
@@ -57,7 +57,7 @@ pub(super) enum ViewId {
 /// A line of the registry.
 pub(super) struct Entry {
     pub(super) id: ViewId,
-    /// Its name on the tabs and, in small letters, at `:`.
+    /// Its name on the tabs and, in lowercase, at `:`.
     pub(super) name: &'static str,
     /// One line of help.
     pub(super) about: &'static str,
@@ -101,7 +101,7 @@ pub(super) static VIEWS: &[Entry] = &[
     entry(ViewId::Diff, "Diff", "what changed", DiffView::open),
 ];
 
-/// The configs that hold for what is chosen, if it is or belongs to a broker or topic.
+/// The effective configs of the selected broker or topic.
 pub(super) fn configs_of(object: &Object, world: &World) -> Option<Box<dyn View>> {
     let Object::Node(node) = object else {
         return None;
@@ -116,7 +116,6 @@ pub(super) fn partitions_of(topic: Uuid, world: &World) -> Box<dyn View> {
 }
 
 impl ViewId {
-    /// Its line in the registry.
     pub(super) fn entry(self) -> Option<&'static Entry> {
         VIEWS.iter().find(|entry| entry.id == self)
     }
@@ -136,7 +135,7 @@ impl ViewId {
         })
     }
 
-    /// The view of a name, whatever the case; a start that only one has is enough.
+    /// Finds a view by a unique, case-insensitive prefix.
     pub(super) fn named(name: &str) -> Option<Self> {
         let mut found = Self::beginning(name);
         let first = found.next()?;
@@ -144,7 +143,7 @@ impl ViewId {
         only.then_some(first.id)
     }
 
-    /// The views whose names begin so.
+    /// The views with this prefix.
     pub(super) fn beginning(name: &str) -> impl Iterator<Item = &'static Entry> {
         let begins = move |entry: &&Entry| {
             let start = entry.name.get(..name.len()).filter(|start| !start.is_empty());
@@ -154,14 +153,14 @@ impl ViewId {
     }
 }
 
-/// What a view has chosen, for the details and for whoever copies or looks further.
+/// The selection of a view.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Object {
     /// A node of the tree.
     Node(Node),
     /// A record of the log.
     Record(RecordRef),
-    /// Something else, with all that is known of it.
+    /// Something else, with its details.
     About(SharedAbout),
 }
 
@@ -170,7 +169,7 @@ pub(super) enum Object {
 pub(super) enum Step {
     /// It is done, or the view has no use for it.
     Stay,
-    /// Into another view of what was chosen; Escape comes back.
+    /// Into another view of what was selected; Escape comes back.
     Into(Box<dyn View>),
     /// Another one in place of this.
     Instead(Box<dyn View>),
@@ -186,7 +185,7 @@ pub(super) enum Step {
     Visit(Node),
     /// To where a page leads.
     Follow(String),
-    /// Nowhere, for a reason.
+    /// Stay, and show a message.
     Say(String),
 }
 
@@ -195,26 +194,25 @@ pub(super) trait View: std::fmt::Debug {
     /// Its crumb: where it is, in a word or two.
     fn crumb(&self, world: &World) -> String;
 
-    /// What is to be said of its rows: how many, filtered by what.
+    /// The row count and filter, for the title.
     fn count(&self, world: &World) -> Option<String>;
 
     fn chosen(&self, world: &World) -> Option<Object>;
 
-    /// What it has a use for now, besides moving, filtering and what can be done with any chosen object.
+    /// The view's own commands, besides moving, filtering and those for any object.
     fn offers(&self) -> &'static [Command] {
         &[]
     }
 
-    /// Does what a key asks for. So many lines are on the screen.
+    /// Handles a command, given the visible height.
     fn act(&mut self, command: Command, world: &World, height: usize) -> Step;
 
-    /// Looks after answers of tasks, and brings cursor and window inside their bounds. Called after every
-    /// action, before `draw`.
+    /// Collects task results and clamps the cursor. Called after every action, before `draw`.
     fn settle(&mut self, world: &World, size: (usize, usize));
 
     fn draw(&self, world: &World, canvas: &mut Canvas<'_>);
 
-    /// The next table of the view, for whoever asks for the view once more.
+    /// The table to switch to when the view's key is pressed again.
     fn next_table(&mut self, _world: &World) {}
 
     /// The names of the columns that its rows can be sorted by.
@@ -225,18 +223,17 @@ pub(super) trait View: std::fmt::Debug {
     /// Sorts by one of them; by the same one again the other way.
     fn sort(&mut self, _column: usize, _world: &World) {}
 
-    /// Whether its rows are those that were asked for last: some are worked out first, and until then a
-    /// key that is about a row would meet another one.
+    /// Whether the rows are up to date. Until then, keys that act on a row must wait.
     fn has_rows(&self) -> bool {
         true
     }
 
-    /// Whether it is what a command printed: what the next one prints takes its place.
+    /// Whether it shows command output, which the next command replaces.
     fn is_output(&self) -> bool {
         false
     }
 
-    /// Whether it tells how the cluster is.
+    /// Whether it shows the diagnosis.
     fn is_judgement(&self) -> bool {
         false
     }
@@ -246,12 +243,12 @@ pub(super) trait View: std::fmt::Debug {
         Share::TABLE
     }
 
-    /// The lines that its cursor goes over. A view that has none says itself what follows from them.
+    /// The cursor and window. A view without one overrides the methods that use it.
     fn list(&self) -> Option<&List> {
         None
     }
 
-    /// The same, to move in them.
+    /// Mutable access to the same.
     fn list_mut(&mut self) -> Option<&mut List> {
         None
     }
@@ -272,7 +269,7 @@ pub(super) trait View: std::fmt::Debug {
         }
     }
 
-    /// What is left to do of the work it waits for, in percent done.
+    /// The progress of its background task, in percent.
     fn busy(&self) -> Option<usize> {
         None
     }
@@ -282,13 +279,13 @@ pub(super) trait View: std::fmt::Debug {
         None
     }
 
-    /// A filter is going to be typed: the place to come back to is the one of now.
+    /// Remembers the position before a filter is typed.
     fn begin_filter(&mut self) {}
 
     /// Filters by a text that is being typed, or not at all when it is empty.
     fn set_filter(&mut self, _text: &str, _world: &World) {}
 
-    /// The prompt is left: the filter that was typed stays, if it can, or goes.
+    /// Keeps or drops the filter when the prompt closes.
     fn end_filter(&mut self, keep: bool, world: &World) -> Step {
         if !keep {
             self.set_filter("", world);
@@ -309,18 +306,18 @@ pub(super) trait View: std::fmt::Debug {
     /// Goes to a record.
     fn reveal_record(&mut self, _at: RecordRef, _world: &World) {}
 
-    /// The same place in another state: it was read again, or another moment is looked at.
+    /// Refreshes after a reload or time move, keeping the position.
     fn renew(&mut self, world: &World);
 
-    /// What `kraftlens` takes to print what is seen here: the command, then what follows the path.
+    /// The equivalent command, without PATH.
     fn command_line(&self, world: &World) -> Vec<String>;
 
-    /// A path that stands in that line before the one that is browsed.
+    /// An extra path that precedes PATH in that command.
     fn path_before(&self) -> Option<String> {
         None
     }
 
-    /// The chosen line, the first one on the screen, and how many there are.
+    /// The selected line, the first one on the screen, and how many there are.
     fn place(&self) -> (usize, usize, usize) {
         self.list().map_or((0, 0, 0), |list| (list.cursor(), list.top(), list.len()))
     }

@@ -10,18 +10,17 @@ use crate::tui::theme::Role;
 use crate::tui::work::{Task, answer};
 use crate::tui::world::World;
 
-/// The lines of a command.
 #[derive(Debug)]
 pub(in crate::tui) struct OutputView {
     words: Vec<String>,
-    /// What it printed, and that as it fits on the screen.
+    /// The raw output; `lines` is wrapped to the screen.
     printed: Vec<String>,
     lines: Vec<String>,
     task: Option<Task<Vec<String>>>,
     top: usize,
-    /// Columns that are passed over at the left.
+    /// The horizontal scroll offset.
     left: usize,
-    /// Columns of the screen, and whether a line on it goes on at the right.
+    /// Columns of the screen, and whether a line on it continues to the right.
     width: usize,
     goes_on: bool,
     filter: String,
@@ -54,7 +53,7 @@ impl OutputView {
         }));
     }
 
-    /// The next line from a place on, in a direction, that has the text of the filter.
+    /// The next or previous line that matches the filter.
     fn hit(&self, forward: bool) -> Option<usize> {
         let hits = |at: &usize| self.lines.get(*at).is_some_and(|line| self.is_hit(line));
         if forward {
@@ -66,7 +65,7 @@ impl OutputView {
         }
     }
 
-    /// Whether its lines are columns, which go on at the right.
+    /// Whether the output is a table, which scrolls instead of wrapping.
     fn is_table(&self) -> bool {
         const TABLES: [&str; 5] = ["list", "records", "tree", "growth", "ls"];
         self.words.first().is_some_and(|command| TABLES.contains(&command.as_str()))

@@ -14,12 +14,11 @@ use ratatui::text::Span;
 use ratatui::widgets::{Paragraph, Widget as _};
 use std::sync::Arc;
 
-/// What the page is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::tui) enum What {
     Overview,
     Problems,
-    /// One of them, by its place.
+    /// One of them, by its index.
     Problem(usize),
 }
 
@@ -30,7 +29,7 @@ pub(in crate::tui) struct PageView {
     /// What the lines were made of, and their width.
     of: Option<(Arc<Judged>, usize)>,
     lines: Vec<Line>,
-    /// The chosen line, which leads somewhere, if any does.
+    /// The selected line, which leads somewhere, if any does.
     chosen: usize,
     top: usize,
     object: Option<Object>,
@@ -65,7 +64,7 @@ impl PageView {
     }
 }
 
-/// A line, and below it what is too wide for the screen: of a path or a command nothing may be missing.
+/// Wraps a line that is still too wide, so that no part of a path or command is lost.
 fn folded(line: Line, width: usize) -> Vec<Line> {
     let Line { pieces, leads_to } = line;
     let label = pieces.first().filter(|_| pieces.len() > 1).map_or(0, |(_, label)| display_width(label));
@@ -194,7 +193,7 @@ impl View for PageView {
         if double { self.act(Command::Open, world, 1) } else { Step::Stay }
     }
 
-    /// Moves the window, and chooses the first row on it that leads somewhere when the chosen one is left behind.
+    /// Moves the window, and selects the first row on it that leads somewhere when the selected one is left after.
     fn scroll(&mut self, by: isize, height: usize) {
         let last = self.lines.len().saturating_sub(height);
         let before = self.top;

@@ -1,4 +1,4 @@
-//! Who votes, who leads, and which controllers are registered: a node a line.
+//! Who votes, who leads, and which controllers are registered: a node per line.
 
 use super::listing::{Answer, Entry};
 use crate::model::Id;
@@ -8,7 +8,6 @@ use crate::tree::{Node, Tree};
 use crate::tui::work::Watch;
 use std::collections::BTreeMap;
 
-/// The nodes of the quorum.
 #[derive(Debug)]
 pub(super) struct Quorum;
 

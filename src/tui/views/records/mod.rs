@@ -1,5 +1,4 @@
-//! The log itself, record by record. Nothing is held of it but the rows around the screen: more are read
-//! beside it as one moves on, so that a log of any size opens at once.
+//! The log, record by record. Only the rows around the screen are in memory, so a log of any size opens at once.
 
 mod reading;
 
@@ -24,7 +23,7 @@ const HELD: usize = 4096;
 /// Screens of rows that are read ahead.
 const AHEAD: usize = 3;
 
-/// The columns: name, what each takes at most, whether it stands at the right.
+/// The columns: name, maximum width, and whether right-aligned.
 const COLUMNS: [(&str, usize, bool); 6] = [
     ("offset", 16, true),
     ("time", 19, false),
@@ -34,7 +33,7 @@ const COLUMNS: [(&str, usize, bool); 6] = [
     ("value", usize::MAX, false),
 ];
 
-/// From so many columns of the screen on there is room for all of them.
+/// From this many columns of the screen on there is room for all of them.
 const WIDE: usize = 96;
 
 /// The last of them has what is left.
@@ -48,18 +47,17 @@ struct Line {
     cells: Vec<String>,
 }
 
-/// Records on the screen.
 #[derive(Debug)]
 pub(in crate::tui) struct RecordsView {
     sieve: Sieve,
     /// The filter as it was typed.
     filter: String,
     rows: VecDeque<Row>,
-    /// Where to read on before the first row, and behind the last one; none where nothing more is.
+    /// Where to continue reading above and below; None at either end.
     above: Option<Spot>,
     below: Option<Spot>,
     task: Option<Task<Piece>>,
-    /// Whether it has just been gone to another place.
+    /// Whether the view has just jumped.
     is_new: bool,
     list: List,
     lines: Vec<Line>,
@@ -67,16 +65,16 @@ pub(in crate::tui) struct RecordsView {
     known: usize,
     /// The place to come back to when a filter is left.
     anchor: Option<Spot>,
-    /// The first column behind the offset that is shown, once that was chosen.
+    /// The first column after the offset that is shown, once that was selected.
     first: Option<usize>,
     width: usize,
-    /// The moment that the view was last opened at, and the offset of the chosen record since.
+    /// The moment that the view was last opened at, and the offset of the selected record since.
     here: Option<Offset>,
     offset: Option<Offset>,
 }
 
 impl RecordsView {
-    /// The records around the moment that is looked at: at the end of the log the last ones.
+    /// The records around the moment being shown: at the end of the log the last ones.
     pub(super) fn open(world: &World) -> Box<dyn View> {
         let mut view = Self {
             sieve: Sieve::default(),
@@ -99,7 +97,7 @@ impl RecordsView {
         Box::new(view)
     }
 
-    /// Shows the records around a place, the one behind it chosen.
+    /// Shows the records around a place, the one after it selected.
     fn go_to(&mut self, spot: Spot, world: &World) {
         self.sieve.secrets = world.secrets;
         self.known = log(world).batch_count();
@@ -110,7 +108,7 @@ impl RecordsView {
         (self.above, self.below) = (Some(spot), Some(spot));
     }
 
-    /// Reads more rows where there may soon be too few. Whether there was anything to do.
+    /// Reads more rows where there may soon be too few. Returns whether there was anything to do.
     fn read_on(&mut self, world: &World, height: usize) -> bool {
         let wanted = height.max(1).saturating_mul(AHEAD);
         let cursor = self.list.cursor();
@@ -157,7 +155,7 @@ impl RecordsView {
         self.rows.get(self.list.cursor()).copied()
     }
 
-    /// Where the chosen row is, also while there is none.
+    /// Where the selected row is, also while there is none.
     fn spot(&self) -> Option<Spot> {
         let row = self.chosen_row().map(|row| row.spot);
         row.or(self.below).or(self.above)
@@ -183,8 +181,7 @@ impl RecordsView {
         self.lines = lines.collect();
     }
 
-    /// The first column behind the offset. Where there is little room, time and epoch are left out until
-    /// they are asked for: the line at the bottom tells them.
+    /// The first column after the offset. On a narrow screen time and epoch are scrolled out.
     fn first(&self) -> usize {
         self.first.unwrap_or(if self.width < WIDE { 3 } else { 1 })
     }
@@ -208,7 +205,7 @@ fn log(world: &World) -> &Log {
     world.state.image().log()
 }
 
-/// The record at an offset of the log; of a hole, the one after it.
+/// The record at an offset, or the next one if it is missing.
 pub(in crate::tui) fn record_at(log: &Log, offset: Offset) -> Option<RecordRef> {
     let (beyond, parts) = log.within(offset.plus(-1));
     let batches = parts.into_iter().chain(beyond..log.batch_count());
@@ -288,7 +285,7 @@ impl View for RecordsView {
             }
         }
         if self.task.is_none() && std::mem::take(&mut self.is_new) {
-            // What led to a record stands before it.
+            // Show some context above the record.
             self.list.lead_in(height / 3);
         }
         if has_grown && at_end {

@@ -1,4 +1,4 @@
-//! Reads on in a log from a place, forward or back, until there is enough for a screen.
+//! Reads the log forward or backward until a screen is filled.
 
 use crate::image::State;
 use crate::log::{Batch, Log, Record};
@@ -12,7 +12,7 @@ use crate::tree::Sign;
 use crate::tui::work::Watch;
 use std::time::{Duration, Instant};
 
-/// What is found within this time is shown while the search goes on.
+/// What is found within this time is shown while the search continues.
 const SLICE: Duration = Duration::from_millis(100);
 
 /// The apiKey of NoOpRecord.
@@ -31,7 +31,7 @@ impl Spot {
         Self { batch, nth: 0 }
     }
 
-    /// Behind the record that it is before.
+    /// The position after this record.
     pub(super) fn next(self) -> Self {
         Self { nth: self.nth.saturating_add(1), ..self }
     }
@@ -45,7 +45,6 @@ impl Spot {
     }
 }
 
-/// A record that is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Row {
     pub(super) spot: Spot,
@@ -58,7 +57,7 @@ pub(super) struct Row {
 pub(super) struct Sieve {
     /// Whether NoOp records are among them.
     pub(super) noops: bool,
-    /// What their cells must have, in small letters.
+    /// What their cells must have, in lowercase.
     pub(super) text: String,
     pub(super) secrets: Secrets,
 }
@@ -69,12 +68,11 @@ pub(super) struct Piece {
     pub(super) forward: bool,
     /// In the order of the log.
     pub(super) rows: Vec<Row>,
-    /// Where to go on; none at the end, or the beginning, of the log.
+    /// Where to continue; None at either end of the log.
     pub(super) next: Option<Spot>,
 }
 
-/// Reads from a place on, forward or back, until there are so many rows or a slice of time is over. None
-/// when it was stopped.
+/// Reads until there are enough rows or the time slice ends. None if canceled.
 pub(super) fn read(
     state: &State,
     from: Spot,
@@ -148,7 +146,7 @@ pub(super) fn read(
 
 impl Sieve {
     fn takes<'l>(&self, log: &'l Log, names: &TopicNames<'l>, batch: &Batch<'_>, record: &Record<'_>) -> bool {
-        // What is not usual is shown, whatever it says.
+        // Always show unusual records.
         if !self.noops && batch.is_trusted() && is_noop(batch, record) {
             return false;
         }
@@ -163,7 +161,7 @@ impl Sieve {
     }
 }
 
-/// Whether a record says nothing.
+/// Whether it is a NoOp record.
 pub(super) fn is_noop(batch: &Batch<'_>, record: &Record<'_>) -> bool {
     let value = record.value().unwrap_or_default();
     !batch.header().is_control() && Frame::parse(value).is_ok_and(|frame| frame.api_key == NOOP)

@@ -4,12 +4,11 @@ use crate::model::{Field, Kind, Type};
 use crate::text::display_width;
 use crate::tui::views::grid::Head;
 
-/// What a column takes at most.
+/// The maximum column width.
 const MOST: usize = 32;
 /// The same for paths: the name of a snapshot, and that there is something before it.
 const PATH: usize = 44;
 
-/// A column on the screen.
 #[derive(Debug)]
 struct Shown {
     column: &'static Field,
@@ -26,7 +25,6 @@ impl Shown {
     }
 }
 
-/// The columns of a table.
 #[derive(Debug)]
 pub(super) struct Columns {
     shown: Vec<Shown>,
@@ -58,18 +56,18 @@ impl Columns {
         self.sorted
     }
 
-    /// Shows others of those that there is no room for.
+    /// Scrolls horizontally.
     pub(super) fn scroll(&mut self, by: isize) {
         let last = self.shown.len().saturating_sub(1).max(1);
         self.first = self.first.saturating_add_signed(by).clamp(1, last);
     }
 
-    /// Sorts by a column, or the other way round. What counts begins with the greatest.
+    /// Sorts by a column, or reverses the order. Counts start descending.
     pub(super) fn sort(&mut self, place: usize) {
         let Some(chosen) = self.shown.get(place).map(|shown| shown.column) else {
             return;
         };
-        // What counts something has a unit in the plural: partitions, bytes. Others only number it.
+        // Counts have a plural unit, such as bytes; ids do not.
         let first = chosen.kind.is_amount() && chosen.unit.ends_with('s');
         self.sorted = match self.sorted {
             Some((column, descending)) if column == chosen => Some((chosen, !descending)),
@@ -106,7 +104,7 @@ impl Columns {
                 Some((column, false)) if column == shown.column => "▲",
                 _ => "",
             };
-            // Columns are left out behind the first.
+            // Columns are left out after the first.
             let more = if place == 0 && self.first > 1 { " …" } else { "" };
             let is_path = ["path", "originFile"].contains(&shown.column.name);
             Head {

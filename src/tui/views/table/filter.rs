@@ -19,12 +19,12 @@ enum Meaning {
     Text(String),
     /// Rows that pass the test.
     Test,
-    /// It begins like a test and is none yet; why, escaped.
+    /// An incomplete condition, with the escaped error.
     Wrong(String),
 }
 
 impl Typed {
-    /// Reads what was typed. Whether other rows are to be shown than before.
+    /// Parses the input. Returns whether the rows need updating.
     pub(super) fn set(&mut self, text: &str, kind: Kind) -> bool {
         if text == self.text {
             return false;
@@ -49,7 +49,7 @@ impl Typed {
         matches!(self.meaning, Meaning::Text(_))
     }
 
-    /// Why it is none yet, escaped.
+    /// The escaped parse error.
     pub(super) fn wrong(&self) -> Option<&str> {
         match &self.meaning {
             Meaning::Wrong(why) => Some(why),
@@ -143,7 +143,7 @@ fn read(text: &str, kind: Kind) -> Meaning {
     Meaning::Text(text.to_owned())
 }
 
-/// A text in quotes, as filters read it. Double ones need no care from a shell that has it in single ones.
+/// Quotes a text for a filter. Double quotes are safe inside a shell's single quotes.
 fn quoted(text: &str) -> String {
     if !text.contains(['"', '\\']) {
         return format!("\"{text}\"");

@@ -26,11 +26,11 @@ use rows::Found;
 /// The part of a table that was drilled into.
 #[derive(Clone, Debug)]
 pub(in crate::tui) struct Scope {
-    /// What it is of, escaped.
+    /// Escaped.
     crumb: String,
     /// The rows, as `--where` takes them.
     test: String,
-    /// The topic whose partitions they are: they stand together and need no search.
+    /// The topic whose partitions they are: they are contiguous and need no search.
     topic: Option<Uuid>,
 }
 
@@ -43,16 +43,14 @@ struct Line {
     cells: Vec<String>,
 }
 
-/// What was chosen in a state that is left. Its path means the same in others, also when a topic was
-/// created again.
+/// The selection to restore in another state. It is kept by path, which survives recreating a topic.
 #[derive(Clone, Debug)]
 struct Kept {
     path: String,
-    /// Where the cursor stands meanwhile.
+    /// The fallback cursor position.
     place: usize,
 }
 
-/// A table on the screen.
 #[derive(Debug)]
 pub(in crate::tui) struct TableView {
     /// The tables of the view, of which this is one.
@@ -68,7 +66,7 @@ pub(in crate::tui) struct TableView {
     anchor: Option<Row>,
     /// What to stay at in another state.
     kept: Option<Kept>,
-    /// Whether the first row is to be chosen, whichever that will be.
+    /// Whether the first row is to be selected, whichever that will be.
     at_top: bool,
     lines: Vec<Line>,
 }
@@ -116,7 +114,7 @@ impl TableView {
         view
     }
 
-    /// What the chosen row contains.
+    /// What the selected row contains.
     fn enter(&self, world: &World) -> Step {
         match self.node(self.list.cursor(), world) {
             Some(Node::Topic(_, id)) => Step::Into(Self::of_topic(id, world)),
@@ -251,7 +249,7 @@ impl View for TableView {
         self.columns.titles()
     }
 
-    /// Who has not gone to a row yet wants to see the first ones.
+    /// Stays at the top unless the user has moved the cursor.
     fn sort(&mut self, place: usize, world: &World) {
         self.columns.sort(place);
         self.at_top = self.list.cursor() == 0;
@@ -326,7 +324,7 @@ impl View for TableView {
 
     fn reveal(&mut self, node: &Node, world: &World) -> bool {
         if self.found.is_none() {
-            // It is chosen when the rows are there.
+            // It is selected when the rows are there.
             self.kept = Some(Kept { path: world.tree().path(node), place: 0 });
             return true;
         }

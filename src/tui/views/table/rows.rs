@@ -1,5 +1,4 @@
-//! Which rows a table shows: all, those that a filter left, or in another order; and the chosen one among them,
-//! also when they are others.
+//! Filters and sorts the rows of a table, and tracks the selection.
 
 use super::{Kept, Scope, TableView};
 use crate::model::Id;
@@ -19,7 +18,7 @@ pub(super) enum Rows {
 }
 
 impl Rows {
-    /// The place of a row among them.
+    /// The position of a row among them.
     pub(super) fn place(&self, row: Row) -> Option<usize> {
         match self {
             Self::Places(places) => places.contains(&row).then(|| row.saturating_sub(places.start) as usize),
@@ -63,8 +62,7 @@ impl TableView {
         Some(world.tree().node(self.id(place)?))
     }
 
-    /// Finds the rows anew: at once when the table is there and all of it is shown, else beside the
-    /// screen. Work that was on its way is cancelled.
+    /// Recomputes the rows, in the background unless the table is cached and unfiltered. Cancels earlier work.
     pub(super) fn search(&mut self, world: &World) {
         self.task = None;
         let (kind, scope) = (self.kind, self.scope.clone());
@@ -120,7 +118,7 @@ impl TableView {
         }));
     }
 
-    /// Chooses the row of a node. Whether there is one.
+    /// Selects the row of a node. Returns whether there is one.
     pub(super) fn choose_node(&mut self, node: &Node) -> bool {
         let place = self.found.as_ref().and_then(|found| {
             let id = node.object()?;
@@ -130,7 +128,7 @@ impl TableView {
         place.is_some()
     }
 
-    /// Shows what was found, at the row that was chosen where it is still there.
+    /// Shows what was found, at the row that was selected where it is still there.
     pub(super) fn take(&mut self, found: Found, world: &World) {
         let before = self.anchor.or_else(|| self.row(self.list.cursor()));
         let place = before.and_then(|row| found.rows.place(row));
@@ -150,14 +148,14 @@ impl TableView {
             self.kept = None;
             return;
         }
-        // It is not there at this moment. The cursor waits where it was, and goes on with it later.
+        // The object does not exist in this state. Keep the cursor, and look again in the next one.
         self.list.choose(place);
         if let Some(kept) = &mut self.kept {
             kept.place = self.list.cursor();
         }
     }
 
-    /// What is to be chosen in another state too.
+    /// The selection to restore in another state.
     pub(super) fn to_keep(&self, world: &World) -> Option<Kept> {
         let place = self.list.cursor();
         let waits = self.kept.as_ref().filter(|kept| kept.place == place);
@@ -170,7 +168,7 @@ impl TableView {
     }
 }
 
-/// The places of the rows that may be shown.
+/// The positions of the rows that may be shown.
 fn places(sheet: &Sheet, scope: Option<&Scope>) -> Range<Row> {
     sheet.with_dependent(|_, table| match scope.and_then(|scope| scope.topic) {
         Some(topic) => table.rows_of_topic(topic),

@@ -66,7 +66,7 @@ fn head(text: &str) -> &str {
     end.and_then(|end| text.get(..end)).unwrap_or(text)
 }
 
-/// A name with what the filter found in it set off.
+/// A name with the filter match highlighted.
 fn name(rows: &Rows, name: &str, theme: Theme, role: Role, pen: &mut Pen<'_>) {
     let hit = rows.hit(name);
     let name = head(name);

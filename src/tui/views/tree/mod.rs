@@ -22,7 +22,6 @@ pub(in crate::tui) struct TreeView {
 }
 
 impl TreeView {
-    /// The tree as it is first shown.
     pub(super) fn new(world: &World) -> Self {
         Self { rows: Rows::new(&world.tree(), &HashSet::from([Node::Image])), anchor: 0 }
     }
@@ -152,7 +151,7 @@ impl View for TreeView {
         }
     }
 
-    /// Else it stands as near as there is a row.
+    /// Falls back to the nearest existing row.
     fn reveal(&mut self, node: &Node, world: &World) -> bool {
         self.rows.reveal(&world.tree(), node)
     }

@@ -7,7 +7,7 @@ use std::ops::Range;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Row {
-    /// How deep it stands: 0 for the root.
+    /// 0 for the root.
     pub(super) depth: u16,
     /// Its name, raw.
     pub(super) name: String,
@@ -33,7 +33,7 @@ impl Filter {
         Self { text: text.to_owned(), pattern: Pattern::new(text) }
     }
 
-    /// Where it stands in a name, in bytes. Letters match whatever their case unless there is a capital.
+    /// The byte range of the match. Case-insensitive unless the filter has a capital.
     pub(super) fn hit(&self, name: &str) -> Option<Range<usize>> {
         if self.text.is_empty() {
             return None;
@@ -93,27 +93,26 @@ impl Rows {
         &self.filter.text
     }
 
-    /// A row that is shown, by its place.
+    /// A row that is shown, by its index.
     pub(super) fn get(&self, place: usize) -> Option<&Row> {
         self.rows.get(self.index(place)?)
     }
 
-    /// The place of the chosen row.
+    /// The position of the selected row.
     pub(super) fn cursor(&self) -> usize {
         self.cursor
     }
 
-    /// The place of the first row on the screen.
+    /// The position of the first row on the screen.
     pub(super) fn top(&self) -> usize {
         self.top
     }
 
-    /// The chosen row.
+    /// The selected row.
     pub(super) fn chosen(&self) -> Option<&Row> {
         self.get(self.cursor)
     }
 
-    /// The opened directories.
     pub(super) fn opened(&self) -> HashSet<Node> {
         let open = self.rows.iter().filter(|row| row.open);
         open.map(|row| row.node.clone()).collect()
@@ -134,12 +133,12 @@ impl Rows {
         }
     }
 
-    /// Chooses a row by its place, the last one when there is none.
+    /// Selects a row by its index, the last one when there is none.
     pub(super) fn choose(&mut self, place: usize) {
         self.cursor = place.min(self.len().saturating_sub(1));
     }
 
-    /// Chooses another row by its distance, the first or last when it is beyond.
+    /// Selects another row by its distance, the first or last when it is beyond.
     pub(super) fn step(&mut self, by: isize) {
         self.choose(self.cursor.saturating_add_signed(by));
     }
@@ -161,7 +160,7 @@ impl Rows {
         self.top = self.top.min(self.len().saturating_sub(height));
     }
 
-    /// Opens the chosen directory. Whether that changed anything.
+    /// Opens the selected directory. Returns whether that changed anything.
     pub(super) fn open(&mut self, tree: &Tree<'_>) -> bool {
         let Some(index) = self.index(self.cursor) else {
             return false;
@@ -198,7 +197,7 @@ impl Rows {
         self.rows.splice(after..after, children.into_iter().map(|child| new_row(child, depth)));
     }
 
-    /// Closes the chosen directory. Whether it was open; the root never closes.
+    /// Closes the selected directory. Returns whether it was open; the root never closes.
     pub(super) fn close(&mut self) -> bool {
         let Some(index) = self.index(self.cursor).filter(|index| *index > 0) else {
             return false;
@@ -226,7 +225,7 @@ impl Rows {
         index.saturating_add(1).saturating_add(count)
     }
 
-    /// Chooses the directory that the chosen row is in.
+    /// Selects the directory that the selected row is in.
     pub(super) fn choose_parent(&mut self) {
         let Some(index) = self.index(self.cursor) else {
             return;
@@ -238,7 +237,7 @@ impl Rows {
         }
     }
 
-    /// Chooses the first shown child of the chosen row. Whether there is one.
+    /// Selects the first shown child of the selected row. Returns whether there is one.
     pub(super) fn choose_first_child(&mut self) -> bool {
         let depth = self.chosen().map_or(0, |row| row.depth);
         let next = self.cursor.saturating_add(1);
@@ -249,8 +248,8 @@ impl Rows {
         is_child
     }
 
-    /// Opens the directories on the way to a node and chooses its row, or the last one on the way that
-    /// there is. A filter that hides it goes. Whether the tree has it.
+    /// Expands the path to a node and selects it, or its nearest ancestor. Clears a filter that hides it. Returns
+    /// whether it exists.
     pub(super) fn reveal(&mut self, tree: &Tree<'_>, node: &Node) -> bool {
         let mut way = Vec::new();
         let mut at = node.clone();
@@ -283,8 +282,7 @@ impl Rows {
         found
     }
 
-    /// Shows only rows whose names a filter hits, and what is above them. The cursor goes to the first hit
-    /// from where it stands.
+    /// Shows only matching rows and their ancestors, and moves to the next match.
     pub(super) fn set_filter(&mut self, filter: &str) {
         if filter == self.filter.text {
             return;
@@ -305,7 +303,7 @@ impl Rows {
         }
     }
 
-    /// Chooses a row by its index or the nearest one shown after it.
+    /// Selects a row by its index or the nearest one shown after it.
     fn show_again(&mut self, index: usize) {
         let shown = self.filtered();
         let place = shown.rows.partition_point(|shown| *shown < index);
@@ -313,18 +311,18 @@ impl Rows {
         self.choose(place);
     }
 
-    /// The index of the chosen row, to come back to with [`Rows::choose_index`] while no directory is
+    /// The index of the selected row, to come back to with [`Rows::choose_index`] while no directory is
     /// opened or closed.
     pub(super) fn chosen_index(&self) -> usize {
         self.index(self.cursor).unwrap_or(0)
     }
 
-    /// Chooses a row by its index, the first one when it is not shown.
+    /// Selects a row by its index, the first one when it is not shown.
     pub(super) fn choose_index(&mut self, index: usize) {
         self.choose(self.place(index).unwrap_or(0));
     }
 
-    /// Where the filter stands in a name, in bytes.
+    /// The byte range of the match in a name.
     pub(super) fn hit(&self, name: &str) -> Option<Range<usize>> {
         self.filter.hit(name)
     }
@@ -335,7 +333,7 @@ impl Rows {
         row.is_some_and(|row| self.hit(&row.name).is_some())
     }
 
-    /// Chooses the next hit, the first one after the last.
+    /// Selects the next hit, the first one after the last.
     pub(super) fn next_hit(&mut self) -> bool {
         let after = self.cursor.saturating_add(1)..self.len();
         let hit = after.chain(0..self.cursor).find(|p| self.is_hit_at(*p));
@@ -343,7 +341,7 @@ impl Rows {
         hit.is_some()
     }
 
-    /// Chooses the hit before, the last one before the first.
+    /// Selects the hit before, the last one before the first.
     pub(super) fn previous_hit(&mut self) -> bool {
         let after = self.cursor.saturating_add(1)..self.len();
         let hit = after.chain(0..self.cursor).rfind(|p| self.is_hit_at(*p));
