@@ -370,8 +370,10 @@ pub(crate) fn moment(text: &str) -> std::result::Result<Moment, String> {
     }
     match parse_time(text) {
         Ok(time) => Ok(Moment::Time(time)),
-        Err(_) => Err("expected an offset, a time (2026-01-01T14:00:00Z, 2026-01-01, yesterday, -2h) or last-healthy"
-            .to_owned()),
+        Err(_) => {
+            Err("expected an offset, a time (2026-01-01T14:00:00Z, 2026-01-01, yesterday, -2h) or last-healthy"
+                .to_owned())
+        }
     }
 }
 

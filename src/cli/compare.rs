@@ -96,7 +96,8 @@ pub(crate) fn run(args: &CompareArgs, common: &Common, console: &mut Console<'_>
             writeln!(console.err, "kraftlens: {words}")?;
             return Ok(outcome);
         }
-        let words = if args.paths.len() > 1 { "all these paths point to the same copy" } else { "there is only one copy here" };
+        let words =
+            if args.paths.len() > 1 { "all these paths point to the same copy" } else { "there is only one copy here" };
         return Err(usage(format!("{words}; compare needs at least two")));
     }
     let (paths, states): (Vec<String>, Vec<State>) = found.into_values().unzip();

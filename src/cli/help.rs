@@ -23,7 +23,7 @@ const GROUPS: [(&str, &[&str]); 4] = [
 ];
 
 const PROGRAM: &str = "\
-Look at the metadata of an Apache Kafka cluster (KRaft), also when it is down.
+Inspect the metadata of an Apache Kafka (KRaft) cluster, even when it is down.
 kraftlens needs no running Kafka and never changes a file that it reads.
 
 Usage: kraftlens [OPTIONS] PATH              browse it
@@ -40,7 +40,7 @@ PATH is a log directory, its __cluster_metadata-0, a .log or .checkpoint file,
 a directory or archive (.tar, .tar.gz, .zip) with any of these, or - for stdin.
 
 kraftlens COMMAND --help      what a command does, with examples
-kraftlens help options        options of all commands, as --reveal and --schema
+kraftlens help options        shared options, such as --reveal and --schema
 kraftlens help objects        how to name a topic, broker, config, ...
 kraftlens help exit-status    0 fine, 1 found something, 2 could not do it
 ";
@@ -53,13 +53,13 @@ The exit status means the same for every command:
      --fail-on counts
   2  could not do it: wrong usage, unreadable input, no such object
 
---fail-on is the least severity that counts: error, warning, info or never.
-Commands that judge a cluster begin with warning, `info` with never.
+--fail-on is the lowest severity that counts: error, warning, info or never.
+The default is warning for audit, verify and disks, and never for info.
 
 --strict gives 2 as soon as any data is damaged or unknown. A command that would
 say \"equal\" or \"yes\" also gives 2 when such data may hide the opposite.
 
-Results go to standard output. Why the status is not 0 is on standard error.
+Results go to standard output, errors and notes to standard error.
 ";
 
 /// Examples come before the options.

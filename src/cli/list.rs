@@ -24,9 +24,9 @@ use std::sync::Arc;
 
 /// Print a table: topics, partitions, brokers, configs, ...
 ///
-/// `kraftlens list KIND --help` shows the columns. Conditions in --where can be combined with and, or, not and
-/// parentheses:
-///   offline                      a column of yes or no
+/// `kraftlens list KIND --help` shows the columns. Conditions in --where can be
+/// combined with and, or, not and parentheses:
+///   offline                      a yes/no column
 ///   leader = 3, size >= 64K      also != < <=, and times as 2026-01-01T14:00:00Z
 ///   3 in replicas, id in (1, 2)  also not in, and len(isr) < len(replicas)
 ///   topic ~ orders-*             wildcards ? * {a,b}; =~ takes a regex

@@ -2,7 +2,8 @@
 //! message, and leave the terminal in raw mode.
 
 #[cfg(unix)]
-const CUT: &[u8] = b"kraftlens: a file was truncated while it was being read\nhint: try again with --no-mmap, or on a copy\n";
+const CUT: &[u8] =
+    b"kraftlens: a file was truncated while it was being read\nhint: try again with --no-mmap, or on a copy\n";
 
 #[cfg(all(unix, feature = "tui"))]
 const ABORTED: &[u8] = b"kraftlens: killed, probably because memory ran out\n";

@@ -98,14 +98,10 @@ impl Image {
 // Kafka: the image takes them; ProducerIdControlManager.replay throws unless they rise.
 fn producer_ids_fall(before: (i64, RecordRef), after: (i64, RecordRef)) -> Option<Conflict> {
     (after.0 <= before.0).then(|| {
-        Conflict::new(
-            Code::InvalidValue,
-            after.1,
-            "the next producer id does not increase, so ids are reused",
-        )
-        .values(format!("more than {}", before.0), after.0.to_string())
-        .against(before.1, format!("the next producer id is {}", before.0))
-        .applied()
+        Conflict::new(Code::InvalidValue, after.1, "the next producer id does not increase, so ids are reused")
+            .values(format!("more than {}", before.0), after.0.to_string())
+            .against(before.1, format!("the next producer id is {}", before.0))
+            .applied()
     })
 }
 

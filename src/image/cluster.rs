@@ -182,8 +182,12 @@ impl Cluster {
         let before = self.brokers.remove(&id);
         let remark = match &before {
             None => Some(
-                Conflict::new(Code::RemovesNothing, at, format!("broker {id} is unregistered but was never registered"))
-                    .applied(),
+                Conflict::new(
+                    Code::RemovesNothing,
+                    at,
+                    format!("broker {id} is unregistered but was never registered"),
+                )
+                .applied(),
             ),
             Some(broker) if broker.epoch != epoch => Some(epoch_conflict(at, broker, epoch).applied()),
             Some(_) => None,

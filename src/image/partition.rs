@@ -461,12 +461,8 @@ fn bad_recovery_state(at: RecordRef, state: i8) -> Conflict {
 }
 
 fn directory_count(at: RecordRef, replicas: usize, directories: usize) -> Conflict {
-    Conflict::new(
-        Code::DirectoryCountMismatch,
-        at,
-        format!("{replicas} replicas, but {directories} directories"),
-    )
-    .values(format!("{replicas} directories"), format!("{directories}"))
+    Conflict::new(Code::DirectoryCountMismatch, at, format!("{replicas} replicas, but {directories} directories"))
+        .values(format!("{replicas} directories"), format!("{directories}"))
 }
 
 impl<'a> PartitionSource<'a> {

@@ -462,7 +462,11 @@ pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
             let problem = Problem::new(
                 Code::UnknownRecordVersion,
                 place,
-                format!("{} has version {}, which is newer than any known version", type_name(frame.api_key), frame.version),
+                format!(
+                    "{} has version {}, which is newer than any known version",
+                    type_name(frame.api_key),
+                    frame.version
+                ),
             )
             .values(
                 format!("version {} at most", highest_version(frame.api_key)),
@@ -499,7 +503,8 @@ pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
                 type_name(frame.api_key),
                 frame.version,
                 counted(left.len(), "byte", "bytes"),
-                retired_records::layout(frame).unwrap_or_else(|| "a different layout with the same version number".to_owned())
+                retired_records::layout(frame)
+                    .unwrap_or_else(|| "a different layout with the same version number".to_owned())
             ),
         )
         .values("0 bytes left", counted(left.len(), "byte left", "bytes left")),

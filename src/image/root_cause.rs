@@ -114,8 +114,7 @@ fn cut_off(problems: &mut Problems, log: &Log) {
             None => next.is_some_and(|next| here >= next),
         };
         if behind && !is_checkpoint(log, here) {
-            problem.kafka =
-                Some(format!("never reaches it: it truncates the log earlier, at {}", short(&cut.place)));
+            problem.kafka = Some(format!("never reaches it: it truncates the log earlier, at {}", short(&cut.place)));
             problem.rest_loads = None;
         }
     });

@@ -280,10 +280,7 @@ impl Topics {
                 Conflict::new(
                     Code::DuplicateTopicName,
                     at,
-                    format!(
-                        "topic {name} is created with id {id}, but already exists with id {}",
-                        other.id
-                    ),
+                    format!("topic {name} is created with id {id}, but already exists with id {}", other.id),
                 )
                 .values(format!("id {}", other.id), format!("id {id}"))
                 .against(other.record, format!("topic {name} with id {}", other.id))

@@ -65,8 +65,11 @@ pub(super) fn choose(
             continue;
         }
         if checkpoint.is_some() {
-            let why =
-                if earliest { "an earlier snapshot and the log cover it" } else { "older than the snapshot that is used" };
+            let why = if earliest {
+                "an earlier snapshot and the log cover it"
+            } else {
+                "older than the snapshot that is used"
+            };
             // Of those after the earliest one of them may be the newest: it deserves more than a glance,
             // which whoever opens the log from there gives it.
             if !earliest {

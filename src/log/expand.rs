@@ -174,4 +174,5 @@ pub(super) fn expand(
     }
 }
 
-const TOGETHER: &str = "together with earlier batches they exceed the decompression limit; raise it with --max-batch SIZE";
+const TOGETHER: &str =
+    "together with earlier batches they exceed the decompression limit; raise it with --max-batch SIZE";

@@ -320,10 +320,7 @@ pub(crate) fn hint_in_archive(files: &[PathBuf], with_metadata: &[&PathBuf]) -> 
     };
     let nested = list(&mut files.iter().filter(is_archive));
     if nested.is_empty() {
-        format!(
-            "the archive must contain a metadata directory ({}), a segment or a snapshot",
-            search::METADATA_FOLDER
-        )
+        format!("the archive must contain a metadata directory ({}), a segment or a snapshot", search::METADATA_FOLDER)
     } else {
         format!("archives inside archives are not read: unpack {nested}")
     }

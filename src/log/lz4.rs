@@ -189,12 +189,12 @@ mod tests {
             bytes
         };
         for (bytes, why) in [
-            (linked, "build on those before"),
+            (linked, "dependent"),
             (changed(0, 0), "no LZ4 frame"),
             (changed(4, 0xb0), "flags 0xb0"),
             (changed(5, 0x30), "size 0x30"),
-            (changed(6, !summed[6]), "beginning differs"),
-            (changed(13, b'?'), "block differs"),
+            (changed(6, !summed[6]), "frame header"),
+            (changed(13, b'?'), "checksum in an LZ4 block"),
         ] {
             let said = read(&bytes).unwrap_err().to_string();
             assert!(said.contains(why), "{why}: {said}");

@@ -408,12 +408,10 @@ pub(crate) fn tail_problem(
     let problem = match &scan.tail {
         Tail::None => return None,
         // A segment begins with its first batch: there was one.
-        Tail::Zero if scan.read_to.0 == 0 => Problem::new(
-            Code::ZeroTail,
-            place,
-            format!("the file contains only zeros ({bytes}): its data is lost"),
-        )
-        .severity(Severity::Error),
+        Tail::Zero if scan.read_to.0 == 0 => {
+            Problem::new(Code::ZeroTail, place, format!("the file contains only zeros ({bytes}): its data is lost"))
+                .severity(Severity::Error)
+        }
         Tail::Zero => {
             Problem::new(Code::ZeroTail, place, counted(bytes, "zero byte at the end", "zero bytes up to the end"))
         }

@@ -71,9 +71,7 @@ impl Traces {
             _ => format!("the end of the log is missing: it ends before offset {end}"),
         };
         let kafka = match segments {
-            _ if is_gone => {
-                "silently starts an empty cluster, and treats all topic partitions as strays".to_owned()
-            }
+            _ if is_gone => "silently starts an empty cluster, and treats all topic partitions as strays".to_owned(),
             [] => format!("silently begins an empty log at offset {end}"),
             _ => "silently opens what is there, and forgets that there was more".to_owned(),
         };

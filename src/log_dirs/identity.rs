@@ -312,18 +312,17 @@ pub(super) fn registration(
             1 => "1 replica is".to_owned(),
             n => format!("{} replicas are", Thousands(n)),
         };
-        let words = format!(
-            "directory {id} of broker {node} is not among these log directories; {replicas} assigned to it"
-        );
+        let words =
+            format!("directory {id} of broker {node} is not among these log directories; {replicas} assigned to it");
         let problem = Problem::new(Code::AbsentDirectory, Place::default(), words).kafka(
             "keeps its replicas offline while the failed directory is in log.dirs; once it is removed from log.dirs, \
              recreates them in the others",
         );
         let last = elsewhere.map(|elsewhere| listed(&elsewhere.last_copies)).filter(|last| !last.is_empty());
         problems.push(match last {
-            Some(last) => problem
-                .severity(Severity::Error)
-                .step(format!("do not start this broker without that disk: no other replica has all records of {last}")),
+            Some(last) => problem.severity(Severity::Error).step(format!(
+                "do not start this broker without that disk: no other replica has all records of {last}"
+            )),
             None => problem,
         });
     }

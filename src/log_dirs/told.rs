@@ -66,7 +66,8 @@ pub(super) fn foreign(node: i32, dirs: &[&LogDir], judged: &[Vec<Judgement>], kn
     ))
 }
 
-const ASIDE_ALL: &str = "renames all of them to -stray at start and does not serve them (releases before 3.7 may delete them)";
+const ASIDE_ALL: &str =
+    "renames all of them to -stray at start and does not serve them (releases before 3.7 may delete them)";
 
 /// The problem of a directory; none when all is well.
 pub(super) fn folder(
@@ -121,7 +122,12 @@ pub(super) fn folder(
             let gone = known.and_then(|known| known.removed(id));
             let words = match gone {
                 Some(gone) => {
-                    format!("{} belongs to topic {}, which was deleted {}", found.name, gone.name, since(gone.by.as_ref()))
+                    format!(
+                        "{} belongs to topic {}, which was deleted {}",
+                        found.name,
+                        gone.name,
+                        since(gone.by.as_ref())
+                    )
                 }
                 None if known.is_some_and(Known::is_whole) => format!(
                     "{} belongs to a topic that this cluster never had (id {id}): it is from another cluster, or \

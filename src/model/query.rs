@@ -16,7 +16,7 @@ Objects:
   orders, topic:orders            a topic with its partitions and configs
   topic:ID                        one of several topics that had this name
   partition:orders-3              one partition
-  broker:3, controller:3          a node with what is set for it
+  broker:3, controller:3          a node with its configs
   config:TOPIC:orders             the configs of a topic, broker, group, ...
   config:retention.ms             one key of any resource
   user:alice                      credentials, quotas, ACLs and tokens
@@ -24,7 +24,7 @@ Objects:
   acl:topic:payments              the ACLs that apply to a topic, group, ...
   feature:metadata.version, acl:ID, token:ID, voter:3, quota:user=alice, ...
   brokers, voters, epoch-leaders  all of a kind; any kind of `kraftlens list`
-  /image/topics/byName/orders/*   nodes of the tree, with wildcards";
+  /image/topics/byName/orders/*   entries of the tree, with wildcards";
 
 /// Objects that are asked for.
 #[derive(Clone, Debug, PartialEq)]

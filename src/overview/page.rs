@@ -262,8 +262,10 @@ impl<'a> Cluster<'a> {
         rows.extend(self.furthest.reading.note.iter().map(|note| noted("read", note)));
         let unchecked = self.copies.iter().filter(|copy| !copy.report().audited).count();
         if unchecked > 0 && self.copies.len() > 1 {
-            let words =
-                format!("{}; run `kraftlens audit` to check them for cluster problems", counted(unchecked, "copy", "copies"));
+            let words = format!(
+                "{}; run `kraftlens audit` to check them for cluster problems",
+                counted(unchecked, "copy", "copies")
+            );
             rows.push(noted("not checked", words));
         }
         let more = self.copies.iter().flat_map(|copy| &copy.report().notes);

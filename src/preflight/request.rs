@@ -75,7 +75,9 @@ impl Request {
         let plain = words.iter().find(|word| !word.contains('='));
         if let Some(word) = plain {
             if words.len() > 1 {
-                return Err(NotARequest(format!("the release {word} sets all features and cannot be combined with other arguments")));
+                return Err(NotARequest(format!(
+                    "the release {word} sets all features and cannot be combined with other arguments"
+                )));
             }
             let mut request = named(word).map(|level| Self::release(level, kind))?;
             let (next, levels) = levels::NEXT;

@@ -50,13 +50,13 @@ macro_rules! codes {
 
 codes! {
     // log: bytes of batches and files
-    /// The CRC-32C stored in a batch is not that of its bytes.
+    /// The CRC-32C stored in a batch does not match its bytes.
     CrcMismatch = "crc-mismatch", Error;
-    /// Fewer bytes remain than the last batch announces.
+    /// Fewer bytes remain than the last batch declares.
     CutBatch = "cut-batch", Warning;
     /// Zero bytes up to the end of the file.
     ZeroTail = "zero-tail", Warning;
-    /// Bytes that begin no batch.
+    /// Bytes that are not the start of a batch.
     NotABatch = "not-a-batch", Error;
     /// A magic other than 2.
     UnsupportedMagic = "unsupported-magic", Error;
@@ -74,11 +74,11 @@ codes! {
     OffsetGap = "offset-gap", Error;
     /// A batch that begins before the previous one ended.
     OffsetOverlap = "offset-overlap", Error;
-    /// A batch whose base offset is not the one that its neighbours leave for it.
+    /// A batch whose base offset does not fit between its neighbors.
     MisnumberedBatch = "misnumbered-batch", Error;
     /// A leader epoch lower than that of an earlier batch.
     EpochFalls = "epoch-falls", Error;
-    /// A segment whose first offset is not its name.
+    /// A segment whose first offset does not match its name.
     NameMismatch = "name-mismatch", Error;
     /// A snapshot without its footer.
     NoFooter = "no-footer", Error;
@@ -90,35 +90,35 @@ codes! {
     StateBeforeUnknown = "state-before-unknown", Error;
     /// No batch in any file: a log that was never written, or one that was lost.
     EmptyLog = "empty-log", Info;
-    /// A snapshot of a log that has begun, with a header, a footer and no data between them.
+    /// A snapshot with a header and a footer, but no data.
     HollowSnapshot = "hollow-snapshot", Error;
-    /// A snapshot whose epochs, offsets or times are not those of its name or of the log.
+    /// A snapshot whose epochs, offsets or times do not match its name or the log.
     SnapshotMismatch = "snapshot-mismatch", Error;
     /// A snapshot that ends inside a batch of the log.
     SnapshotInsideBatch = "snapshot-inside-batch", Info;
-    /// A snapshot that holds another state than the log up to its end.
+    /// A snapshot that does not match the log replayed up to its end.
     SnapshotDiffers = "snapshot-differs", Error;
-    /// Other files of the directory show that the log went on behind what is there.
+    /// Other files in the directory show that the end of the log is missing.
     MissingEnd = "missing-end", Error;
     /// A snapshot that is ahead of the log.
     SnapshotAhead = "snapshot-ahead", Info;
     /// A segment or snapshot of the directory that the operating system refuses to open.
     UnreadableFile = "unreadable-file", Error;
-    /// A file that the user who asks may not read, which says nothing of what Kafka may.
+    /// A file that you have no permission to read, although Kafka may have.
     NotPermitted = "not-permitted", Warning;
-    /// A batch with attributes, times or producer fields that no writer of metadata gives it.
+    /// A batch with attributes, times or producer fields that Kafka never writes in metadata.
     UnusualBatch = "unusual-batch", Info;
-    /// An epoch that does not begin with the record of its leader, or has two of them.
+    /// An epoch that does not begin with a leader change record, or has two of them.
     LeaderChangeMismatch = "leader-change-mismatch", Warning;
-    /// An index beside a segment that does not fit it.
+    /// An index that does not match its segment.
     BadIndex = "bad-index", Warning;
-    /// A small file beside the log that reads, and says something else than the log.
+    /// A file such as quorum-state that contradicts the log.
     SideFileMismatch = "side-file-mismatch", Warning;
-    /// An archive, or a member of it, that is cut or damaged, or has a member twice.
+    /// An archive, or a member of it, that is truncated or damaged, or has a member twice.
     BadArchive = "bad-archive", Error;
-    /// A file in a metadata directory from whose name Kafka reads an offset, and cannot or gets a wrong one.
+    /// A file in a metadata directory whose name has no offset, or the wrong one.
     MisnamedFile = "misnamed-file", Error;
-    /// A small file beside the log (quorum-state, meta.properties, ...) that does not read.
+    /// A file such as quorum-state or meta.properties that cannot be parsed.
     BadSideFile = "bad-side-file", Error;
 
     // record: meaning of record values
@@ -138,9 +138,9 @@ codes! {
     UnknownTag = "unknown-tag", Warning;
     /// A string that is not UTF-8.
     BadUtf8 = "bad-utf8", Warning;
-    /// Bytes that read well and that Kafka does not write so.
+    /// Readable bytes that Kafka would have encoded differently.
     UnusualEncoding = "unusual-encoding", Info;
-    /// A record of a type that does not belong where it stands.
+    /// A record of a type that does not belong in this place.
     MisplacedRecord = "misplaced-record", Warning;
     /// A control record of an unknown type, or one that does not decode.
     BadControlRecord = "bad-control-record", Error;
@@ -158,15 +158,15 @@ codes! {
     UnknownAcl = "unknown-acl", Error;
     /// A broker record whose epoch is not the registered one.
     BrokerEpochMismatch = "broker-epoch-mismatch", Error;
-    /// Two topics of one name.
+    /// Two topics with the same name.
     DuplicateTopicName = "duplicate-topic-name", Error;
-    /// A topic is created under the id of one that is there.
+    /// A topic is created with the id of an existing one.
     DuplicateTopicId = "duplicate-topic-id", Error;
     /// A field with a value that Kafka refuses.
     InvalidValue = "invalid-value", Error;
-    /// As many directories as replicas are needed, and there are not.
+    /// A partition with different numbers of replicas and directories.
     DirectoryCountMismatch = "directory-count-mismatch", Error;
-    /// A transaction record where none may be.
+    /// A transaction record where it is not allowed.
     BadTransaction = "bad-transaction", Error;
     /// Records after an abort in the same batch: Kafka's image loader applies the aborted ones.
     AbortedTransactionReturns = "aborted-transaction-returns", Warning;
@@ -178,9 +178,9 @@ codes! {
     MarkedVoter = "decommissioned-voter", Error;
     /// No record of a metadata.version.
     NoMetadataVersion = "no-metadata-version", Warning;
-    /// A record of a version that the finalised metadata.version does not write yet.
+    /// A record of a version that the finalized metadata.version does not write yet.
     VersionAheadOfLevel = "version-ahead-of-level", Warning;
-    /// A feature level that not every release supports, or none: the controllers of the others stop at it.
+    /// A feature level that some or all releases do not support: their controllers stop at it.
     UnsupportedLevel = "unsupported-level", Warning;
     /// A state with objects that its own metadata.version has no records for: no controller starts with it.
     UnwritableState = "unwritable-state", Error;
@@ -190,7 +190,7 @@ codes! {
     SharedDirectory = "shared-directory", Error;
 
     // disks: log dirs against the metadata
-    /// Log directories of a node that no broker starts with: they disagree about who they are.
+    /// Log directories whose identities conflict, so that the broker refuses to start.
     IdentityMismatch = "identity-mismatch", Error;
     /// A log directory without `meta.properties`.
     NoIdentity = "no-identity", Error;
@@ -200,13 +200,13 @@ codes! {
     UnregisteredNode = "unregistered-node", Warning;
     /// A log directory that its broker has not registered.
     UnregisteredDirectory = "unregistered-directory", Warning;
-    /// A directory that a broker registered and that is none of its log directories.
+    /// A registered directory that is not among the broker's log directories.
     AbsentDirectory = "absent-directory", Warning;
-    /// Log directories that no metadata is at hand for.
+    /// Log directories without metadata to compare them with.
     NothingToCompare = "nothing-to-compare", Warning;
-    /// Log directories with directories of several topics, of which the metadata has none.
+    /// Log directories whose topics are all unknown to the metadata.
     ForeignMetadata = "foreign-metadata", Error;
-    /// A directory in a log directory that is none of a partition.
+    /// A directory in a log directory that does not belong to a partition.
     UnexpectedDirectory = "unexpected-directory", Error;
     /// Several directories of one partition.
     DuplicateDirectory = "duplicate-directory", Error;
@@ -220,13 +220,13 @@ codes! {
     NoTopicId = "no-topic-id", Warning;
     /// The directory of a partition with the name of one topic and the id of another.
     MisnamedDirectory = "misnamed-directory", Warning;
-    /// A replica in another directory than the metadata has it in.
+    /// A replica in a different directory than the metadata says.
     WrongDirectory = "wrong-directory", Info;
-    /// A directory that a broker put aside, and that nobody deletes.
+    /// A directory that a broker renamed to -stray, and that Kafka never deletes.
     StrayDirectory = "stray-directory", Info;
     /// A replica without a directory.
     MissingReplica = "missing-replica", Warning;
-    /// A directory or link that was not looked into.
+    /// A directory or link that could not be read.
     UnreadDirectory = "unread-directory", Warning;
 }
 

@@ -50,7 +50,8 @@ const COMPARE: &str = "Compare the copies of all controllers with `kraftlens com
 const ODD: &str = "It is readable, but Kafka does not write it this way. Another program created or edited the file.";
 const READS: &str = "Kafka reads it like any other.";
 const NOTHING: &str = "Nothing needs to be done.";
-const STRAY: &str = "A broker renames the directory to -stray at start and does not serve it. Releases before 3.7 may delete it.";
+const STRAY: &str =
+    "A broker renames the directory to -stray at start and does not serve it. Releases before 3.7 may delete it.";
 const SAVE_FIRST: &str = "Copy the directory before the broker starts, if its data matters.";
 const REFUSES: &str = "Kafka refuses to start.";
 
@@ -73,7 +74,9 @@ impl Code {
             Self::NotABatch => {
                 help("The file is damaged there, or a part of it comes from another file.", CUTS, SAVE).others(COPY)
             }
-            Self::UnsupportedMagic => help("The file is damaged, or it is not a metadata log.", STOPS, SAVE).others(COPY),
+            Self::UnsupportedMagic => {
+                help("The file is damaged, or it is not a metadata log.", STOPS, SAVE).others(COPY)
+            }
             Self::BadCompression | Self::BadRecordFrame | Self::RecordCountMismatch => {
                 help(DAMAGED, STOPS, SAVE).others(COPY)
             }
@@ -95,8 +98,7 @@ impl Code {
                 "Move away what belongs to another copy before the node starts.",
             ),
             Self::MisnumberedBatch => {
-                help(DAMAGED, "Kafka refuses to start, or reads the records at the wrong offsets.", SAVE)
-                    .others(COPY)
+                help(DAMAGED, "Kafka refuses to start, or reads the records at the wrong offsets.", SAVE).others(COPY)
             }
             Self::EpochFalls => help(
                 "Epochs only increase, so two different logs were spliced together.",

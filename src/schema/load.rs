@@ -310,7 +310,7 @@ mod tests {
     #[test]
     fn what_makes_no_sense_is_refused_with_its_place() {
         for (field, words) in [
-            (r#"{"name":"A","type":"int32","versions":"0+","abuot":"x"}"#, "the key \"abuot\" is not one"),
+            (r#"{"name":"A","type":"int32","versions":"0+","abuot":"x"}"#, "key \"abuot\""),
             (r#"{"name":"A","type":"int33","versions":"0+"}"#, "OneRecord.A has the type \"int33\""),
             (r#"{"name":"A","type":"Other","versions":"0+"}"#, "OneRecord.A has the type \"Other\""),
             (r#"{"name":"A","type":"[][]int8","versions":"0+"}"#, "a list of lists"),

@@ -47,7 +47,8 @@ fn ends(file: &LogFile, log: &Log, problems: &mut Problems) {
             };
             first = false;
             let place = batch.record_place(&record);
-            problems.push(Problem::new(Code::MisplacedRecord, place, wrong).kafka("continues, and applies what follows"));
+            problems
+                .push(Problem::new(Code::MisplacedRecord, place, wrong).kafka("continues, and applies what follows"));
         }
     }
 }

@@ -170,8 +170,7 @@ impl Epochs {
         let log = image.log();
         let problem = |words: String| Problem::new(Code::SideFileMismatch, Place::file(file.path.clone()), words);
         if let Some(epoch) = self.epoch.filter(|epoch| *epoch > file.leader_epoch) {
-            let words =
-                format!("quorum-state has epoch {}, but the log has reached epoch {epoch}", file.leader_epoch);
+            let words = format!("quorum-state has epoch {}, but the log has reached epoch {epoch}", file.leader_epoch);
             problems.push(
                 problem(words)
                     .values(format!("at least {epoch}"), file.leader_epoch.0.to_string())

@@ -197,10 +197,8 @@ impl Walk {
             );
         }
         if let Some(version) = control_version(&reading.record).filter(|version| *version != 0) {
-            let words = format!(
-                "a control record of type {} with version {version}; no release writes one",
-                reading.type_id
-            );
+            let words =
+                format!("a control record of type {} with version {version}; no release writes one", reading.type_id);
             problems.push(
                 Problem::new(Code::UnusualEncoding, place(), words)
                     .values("0", version.to_string())

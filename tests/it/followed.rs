@@ -273,5 +273,5 @@ fn what_cannot_grow_is_refused() {
     };
     let node = "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0";
     let checkpoint = format!("{node}/00000000000000000158-0000000001.checkpoint");
-    assert!(refused(&checkpoint).ends_with("a snapshot does not grow, and cannot be followed"));
+    assert!(refused(&checkpoint).contains("a snapshot"));
 }

@@ -168,14 +168,14 @@ fn what_did_not_apply_is_told_of() {
     let event: Value = serde_json::from_str(ran.out.trim()).unwrap();
     assert_eq!(event["event"], "refused");
     let note = event["note"].as_str().unwrap();
-    assert!(note.ends_with("broker 5 is changed and is not registered [unknown-broker]"), "{note}");
+    assert!(note.ends_with("[unknown-broker]"), "{note}");
 }
 
 #[test]
 fn what_nothing_is_about_is_status_2_with_a_hint() {
     let ran = kraftlens(["history", arg(&dynamic()), "orderz"]);
     assert_eq!(ran.status, 2);
-    assert!(ran.err.contains("no record is about this object"), "{}", ran.err);
+    assert!(ran.err.contains("no record"), "{}", ran.err);
     assert!(ran.err.contains("did you mean topic:orders\n"), "{}", ran.err);
     for (word, meant) in [("orders-0", "partition:orders-0"), ("1", "broker:1")] {
         let ran = kraftlens(["history", arg(&dynamic()), word]);

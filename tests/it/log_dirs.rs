@@ -55,7 +55,7 @@ fn a_folder_without_a_topic_id_is_the_one_problem() {
     assert_eq!(folder["topicId"], Value::Null);
     assert_eq!(folder["wantedTopicId"], "SLv6ZqGcT4a0qgAT-nhGQQ");
     let summary = answer["problems"][0]["summary"].as_str().unwrap();
-    assert!(summary.contains("a guess"), "{summary}");
+    assert!(summary.contains("probably"), "{summary}");
 }
 
 #[test]

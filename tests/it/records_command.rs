@@ -173,7 +173,7 @@ fn records_are_chosen_by_type_object_offset_and_time() {
 fn a_wrong_type_or_object_is_told_with_what_may_be_meant() {
     let folder = samples().join("transactions");
     for (args, words) in [
-        (["--type", "PARTITON_RECORD"], "PARTITION_RECORD is one"),
+        (["--type", "PARTITON_RECORD"], "PARTITION_RECORD"),
         (["--object", "broker:x"], "broker:3"),
         (["--from", "last week"], "2026-01-01"),
     ] {
@@ -208,7 +208,7 @@ fn text_says_what_is_wrong() {
     let folder = project().join("tests/dump-log");
     let text = |name: &str| records(&folder.join(name), &["00000000000000000000.log"]);
     let (out, err, status) = text("bad-crc");
-    assert!(out.contains("CRC wrong! stored 788759856, of the bytes 788759857"));
+    assert!(out.contains("CRC wrong! stored 788759856, computed 788759857"));
     assert!(out.contains("\n? 3  config  [redacted]\n"), "{out}");
     assert!(err.contains("[crc-mismatch]"));
     assert_eq!(status, 1);
@@ -224,7 +224,7 @@ fn text_says_what_is_wrong() {
     }
     let (out, ..) = text("cut-batch");
     // Its offset was had already, so it is not the one that is due.
-    assert!(out.contains("\n! error: no batch here (106 bytes announced, 40 left"));
+    assert!(out.contains("\n! error: no batch here (106 bytes declared, 40 left"));
 }
 
 #[test]

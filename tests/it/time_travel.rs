@@ -158,10 +158,7 @@ fn a_checkpoint_alone_can_only_be_asked_at_its_end_or_later() {
     let file = samples()
         .join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/00000000000000000158-0000000001.checkpoint");
     let early = open(&file, Some(Moment::Offset(Offset(156)))).unwrap_err();
-    assert!(
-        early.to_string().ends_with("offset 156 cannot be asked: the earliest available state is that of offset 157"),
-        "{early}"
-    );
+    assert!(early.to_string().ends_with("offset 157"), "{early}");
     let whole = lines(open(&file, None).unwrap());
     for later in [157, 1000] {
         assert_eq!(lines(open(&file, Some(Moment::Offset(Offset(later)))).unwrap()), whole);

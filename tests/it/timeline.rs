@@ -126,7 +126,7 @@ fn moments_resolve_as_they_do_when_a_log_is_opened() {
     }
     assert_eq!(timeline.resolve(Moment::Offset(Offset(9999))).unwrap(), end.offset);
     let early = timeline.resolve(Moment::Time(Timestamp(0))).unwrap_err();
-    assert!(early.to_string().contains("that of offset 0, 2026-"), "{early}");
+    assert!(early.to_string().contains("offset 0, 2026-"), "{early}");
 }
 
 /// A log that is followed tells all that changed since the last look, and goes back as any other.

@@ -136,7 +136,7 @@ fn as_kafka_later_segments_go_with_the_first_bad_batch() {
 fn every_view_says_how_it_was_read() {
     let path = case("BR-09-checksum-fault/__cluster_metadata-0");
     let untrusted = "untrusted: 1 batch is applied although it failed its checks";
-    let kafka = "as Kafka starts: it cuts the log at ";
+    let kafka = "as Kafka starts: it truncates the log at ";
     for (flag, words) in [("--untrusted", untrusted), ("--as-kafka", kafka)] {
         for command in ["info", "ls", "tree", "records"] {
             let ran = run(&[command, flag], &path);

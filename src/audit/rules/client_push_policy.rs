@@ -7,7 +7,10 @@ use std::collections::BTreeMap;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "client-push-policy", severity: Severity::Warning },
     title: "Brokers with a different client config policy",
-    says: ["broker has a different client config policy than the others", "brokers have a different client config policy than the others"],
+    says: [
+        "broker has a different client config policy than the others",
+        "brokers have a different client config policy than the others",
+    ],
     meaning: "Clients can push their configs to brokers that set client.configs.policy.class.name (a draft). If \
               brokers differ in this setting, the result depends on which broker a client connects to.",
     advice: "Set client.configs.policy.class.name to the same value on every broker.",

@@ -149,7 +149,10 @@ fn next(case: &Case<'_>) -> String {
             format!("waits for {one_of}{}, {}; {alive}", named(&awaited), from(*first))
         }
         (None, Some(last)) => {
-            format!("no replica is known to be complete; electing {}, the last leader, may lose records", named(&[last]))
+            format!(
+                "no replica is known to be complete; electing {}, the last leader, may lose records",
+                named(&[last])
+            )
         }
         (None, None) => format!("no replica is known to be complete; {alive}"),
     }

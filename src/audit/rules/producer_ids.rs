@@ -7,10 +7,7 @@ use crate::source::RecordRef;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "producer-ids", severity: Severity::Warning },
     title: "Producer ID blocks out of sequence",
-    says: [
-        "producer ID block is out of sequence",
-        "producer ID blocks are out of sequence",
-    ],
+    says: ["producer ID block is out of sequence", "producer ID blocks are out of sequence"],
     meaning: "Brokers get consecutive blocks of 1000 producer ids. A step that is not a multiple of 1000 was not \
               written by Kafka.",
     advice: "Find out where the log was restored or written by hand.",

@@ -6,10 +6,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "shadowed-static-config", severity: Severity::Info },
     title: "Static configs that a dynamic config overrides",
-    says: [
-        "static config is overridden by a dynamic config",
-        "static configs are overridden by dynamic configs",
-    ],
+    says: ["static config is overridden by a dynamic config", "static configs are overridden by dynamic configs"],
     meaning: "A dynamic config overrides server.properties, even after a restart, so editing the file has no effect. \
               Reported when the file's value is neither Kafka's default nor what most other brokers use.",
     advice: "Keep one of the two. kafka-configs.sh --alter --entity-type brokers --entity-name N --delete-config KEY \

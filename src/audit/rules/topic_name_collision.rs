@@ -8,10 +8,7 @@ use std::sync::Arc;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "topic-name-collision", severity: Severity::Warning },
     title: "Topics whose names collide in metrics",
-    says: [
-        "topic has a name that collides with another topic's",
-        "topics have names that collide with other topics",
-    ],
+    says: ["topic has a name that collides with another topic's", "topics have names that collide with other topics"],
     meaning: "Metric names do not distinguish a period from an underscore, so both topics report under one name. \
               Kafka refuses to create the second topic, so these were created some other way.",
     advice: "Read metrics of these topics with care, and move one of them to another name.",

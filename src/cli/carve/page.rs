@@ -92,7 +92,11 @@ fn summary(carving: &Carving) -> Vec<Row> {
     for (count, what, tone) in [
         (count(|batch| batch.same_as.is_some()), "duplicated byte for byte", None),
         (count(|batch| batch.against.is_some()), "in conflict with another at the same offsets", Some(Tone::Notice)),
-        (usize::try_from(carving.suspect_count).unwrap_or(usize::MAX), "truncated, or with a wrong CRC", Some(Tone::Notice)),
+        (
+            usize::try_from(carving.suspect_count).unwrap_or(usize::MAX),
+            "truncated, or with a wrong CRC",
+            Some(Tone::Notice),
+        ),
     ] {
         if count > 0 {
             rows.push(Row::new("also", format!("{} {what}", counted(count, "batch", "batches"))).toned(tone));
@@ -111,9 +115,7 @@ fn outcome(written: &Written) -> (String, Tone) {
     let words = format!("Wrote {offsets} to {}", path.display());
     match chosen.holes.as_slice() {
         [] => (format!("{words}."), Tone::Heading),
-        holes => {
-            (format!("{words}, without {}: Kafka would skip the missing records.", spans(holes)), Tone::Bad)
-        }
+        holes => (format!("{words}, without {}: Kafka would skip the missing records.", spans(holes)), Tone::Bad),
     }
 }
 

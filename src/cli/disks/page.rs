@@ -49,8 +49,9 @@ pub(super) fn page(report: &Report, problems: &Problems, is_metadata: bool) -> P
 fn facts(report: &Report) -> Vec<Row> {
     let mut rows = vec![match &report.copy {
         Some(copy) => Row::new("metadata", format!("{}, up to offset {}", copy.path, copy.offset)),
-        None => Row::new("metadata", "none in these log directories; give a copy with --metadata PATH")
-            .toned(Tone::Notice),
+        None => {
+            Row::new("metadata", "none in these log directories; give a copy with --metadata PATH").toned(Tone::Notice)
+        }
     }];
     if report.nodes.len() > 1 {
         let words = "several, according to meta.properties. Kafka refuses to start if one node uses them all; check \

@@ -89,7 +89,8 @@ impl Form for Text {
             self.field(field, width, out)?;
         }
         if event.kind == EventKind::Removed && event.about.kind == Some(Kind::Topic) {
-            let words = "the metadata does not record who requested this; check kafka-authorizer.log on the controllers";
+            let words =
+                "the metadata does not record who requested this; check kafka-authorizer.log on the controllers";
             writeln!(out, "    {}", self.paint.text(Tone::Quiet, words))?;
         }
         if let Some(origin) = &event.origin {

@@ -123,10 +123,9 @@ impl Screen<'_> {
             return Some(self.words.condition(Condition::NoEffect));
         }
         answer.remedy.iter().flat_map(|remedy| &remedy.actions).find_map(|action| match action {
-            Action::FinishMigration => Some(
-                "the migration from ZooKeeper is not finished, and Kafka 4.x cannot finish it"
-                    .to_owned(),
-            ),
+            Action::FinishMigration => {
+                Some("the migration from ZooKeeper is not finished, and Kafka 4.x cannot finish it".to_owned())
+            }
             Action::RaiseFirst { .. } => {
                 let level = self.preflight.cluster.metadata_version.map(level_name).unwrap_or_default();
                 Some(format!("Kafka 4.x does not start on {METADATA_VERSION} {level}, which the cluster has"))

@@ -224,8 +224,7 @@ impl<'a> Words<'a> {
         }
         match &voters.source {
             VoterSource::Nowhere if self.cluster.kraft_version > 0 => {
-                "in the log; if controller.quorum.voters is still set, add --server-properties or --voters"
-                    .to_owned()
+                "in the log; if controller.quorum.voters is still set, add --server-properties or --voters".to_owned()
             }
             VoterSource::Nowhere => {
                 "unknown, and each must be registered: add --server-properties or --voters".to_owned()
@@ -349,8 +348,9 @@ impl<'a> Words<'a> {
             let mut words = self.refusal(refusal, verdict);
             let lowest = self.cluster.metadata_version.and_then(Loss::lowest_reachable);
             if let (Refusal::CrossesChange { .. }, Some(lowest)) = (refusal, lowest) {
-                words
-                    .push_str(&format!(". Metadata records changed at {lowest}, and no release can downgrade past that"));
+                words.push_str(&format!(
+                    ". Metadata records changed at {lowest}, and no release can downgrade past that"
+                ));
             }
             told.push(words);
         }

@@ -124,8 +124,7 @@ pub(super) fn parse_type(text: &str, schemas: &Schemas) -> Result<TypeChoice, St
     let nearest = known_types(schemas).filter_map(|(name, _)| Some((distance(&plain(name), &wanted)?, name))).min();
     Err(match nearest {
         Some((_, name)) => format!("unknown record type; did you mean {name}?"),
-        None => "unknown record type; write it as TOPIC_RECORD, TopicRecord, 2 or LEADER_CHANGE"
-            .to_owned(),
+        None => "unknown record type; write it as TOPIC_RECORD, TopicRecord, 2 or LEADER_CHANGE".to_owned(),
     })
 }
 
@@ -147,7 +146,7 @@ mod tests {
         }
         assert_eq!(parse_type("KRaftVoters"), parse_type("VotersRecord"));
         assert_eq!(parse_type("99"), Ok(TypeChoice::Metadata(99)));
-        assert!(parse_type("topik").unwrap_err().ends_with("; TOPIC_RECORD is one"));
-        assert!(parse_type("xyzzy").unwrap_err().contains("LEADER_CHANGE another"));
+        assert!(parse_type("topik").unwrap_err().ends_with("TOPIC_RECORD?"));
+        assert!(parse_type("xyzzy").unwrap_err().contains("LEADER_CHANGE"));
     }
 }

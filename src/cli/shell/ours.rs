@@ -111,10 +111,7 @@ impl<'a> OurShell<'a> {
                 };
                 writeln!(console.out, "  {name:9}  {about}")?;
             }
-            writeln!(
-                console.out,
-                "\nOmit PATH here. Tab completes; `COMMAND --help` explains one."
-            )?;
+            writeln!(console.out, "\nOmit PATH here. Tab completes; `COMMAND --help` explains one.")?;
             return Ok(After::Done);
         };
         if let Some((name, arguments, about)) = self.own.iter().find(|(own, ..)| own == name) {

@@ -41,9 +41,7 @@ impl Restore<'_> {
         };
         let cannot = match difference.field("value").map(|field| &field.before) {
             Some(None) => return self.set(Part::Configs, target, key, None),
-            Some(Some(Value::Secret(_))) if !self.reveal => {
-                "the value is a secret; add --reveal to restore it"
-            }
+            Some(Some(Value::Secret(_))) if !self.reveal => "the value is a secret; add --reveal to restore it",
             Some(Some(_)) if !known => "Kafka 4.4 rejects this config as unknown",
             Some(Some(Value::Text(value) | Value::Secret(value))) => {
                 return self.set(Part::Configs, target, key, Some(value.clone()));

@@ -33,7 +33,11 @@ impl Restore<'_> {
             self.note(
                 Part::Lost,
                 difference,
-                format!("{}: Kafka refuses to downgrade below {}, which changed metadata", LevelText(had), blocker.name),
+                format!(
+                    "{}: Kafka refuses to downgrade below {}, which changed metadata",
+                    LevelText(had),
+                    blocker.name
+                ),
             );
         } else {
             self.step(Part::LoweredFeatures, tool("downgrade").run());

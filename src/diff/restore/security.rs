@@ -78,7 +78,8 @@ fn acl(image: &Image, at: RecordRef, how: &str) -> Result<Step, &'static str> {
         [rule.resource_name, rule.principal, rule.host].map(|text| text.to_str().into_owned());
     let kind = AclResourceType(rule.resource_type);
     let operation = AclOperation(rule.operation);
-    let operation = operation_name(kind, operation).ok_or("Kafka 4.4 does not support this operation on this resource type")?;
+    let operation =
+        operation_name(kind, operation).ok_or("Kafka 4.4 does not support this operation on this resource type")?;
     let pattern = match AclPatternType(rule.pattern_type) {
         AclPatternType::LITERAL => "literal",
         AclPatternType::PREFIXED => "prefixed",

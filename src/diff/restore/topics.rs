@@ -125,8 +125,9 @@ impl Topics {
             }
             if change.directories > 0 {
                 let count = Thousands(change.directories);
-                let words =
-                    format!("the log directories of {count} partitions: the metadata has ids, but the tools need paths");
+                let words = format!(
+                    "the log directories of {count} partitions: the metadata has ids, but the tools need paths"
+                );
                 step(Part::Lost, note(words));
             }
             assigned.extend(&change.moved);

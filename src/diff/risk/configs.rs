@@ -166,7 +166,10 @@ fn judge(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
             let (old, new) = (before.parts(), after.parts());
             let gains = |policy: &str| new.contains(policy) && !old.contains(policy);
             if gains("delete") {
-                found.add(R::CleanupChanged, format!("{}: old data is deleted, including the latest value of each key", change()));
+                found.add(
+                    R::CleanupChanged,
+                    format!("{}: old data is deleted, including the latest value of each key", change()),
+                );
             } else if gains("compact") {
                 found.add(R::CleanupChanged, format!("{}: only the latest value of each key is kept", change()));
             }

@@ -202,10 +202,9 @@ impl Timeline {
                     None => {
                         format!("the earliest available state is at {next}, after {moment}")
                     }
-                    Some(hole) => format!(
-                        "records are missing from offset {} to {next}, so {moment} cannot be shown",
-                        hole.last
-                    ),
+                    Some(hole) => {
+                        format!("records are missing from offset {} to {next}, so {moment} cannot be shown", hole.last)
+                    }
                 }
             }
         };

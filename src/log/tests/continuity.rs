@@ -50,7 +50,7 @@ fn a_batch_with_a_wrong_epoch_is_named_and_not_the_next_one() {
     assert_eq!(problem.code, Code::EpochFalls);
     assert_eq!(problem.place.offset, Some(Offset(2)));
     assert_eq!(problem.found.as_deref(), Some("5"));
-    assert!(problem.kafka.unwrap().contains("takes 5 for its last epoch"));
+    assert!(problem.kafka.unwrap().contains("treats 5"));
     // An epoch that lasts is one.
     let two = [batch(1, 5, &[NO_OP]), batch(2, 5, &[NO_OP]), batch(3, 1, &[NO_OP])];
     let falls = only(&of_segment([batch(0, 1, &[NO_OP]), two.concat()].concat()));

@@ -25,7 +25,7 @@ fn the_newest_complete_checkpoint_by_epoch_is_used() {
     assert_eq!((problem.code, problem.severity), (Code::NoFooter, Severity::Error));
     let mut why: Vec<_> = log.passed_over().iter().map(|p| p.why.as_str()).collect();
     why.sort_unstable();
-    let wanted = [
+    let mut wanted = [
         "being written when the node stopped",
         "it is not named like a segment or snapshot; open it directly",
         "no footer: it is not complete",
@@ -34,6 +34,7 @@ fn the_newest_complete_checkpoint_by_epoch_is_used() {
         "to be deleted",
         "bootstrap records for the first leader, not cluster state",
     ];
+    wanted.sort_unstable();
     assert_eq!(why, wanted);
     let applied: Vec<_> = log.batches().map(|b| b.is_applied()).collect();
     let in_segments = [false, false, false, true, true, true];

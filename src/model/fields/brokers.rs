@@ -7,17 +7,16 @@ use crate::kafka::{levels, marks};
 use crate::model::{Id, Object, Part, Sink, Value};
 use crate::record::{MetadataRecord, Text};
 
-const ENDPOINTS: Field = Field::new("endpoints", T::Endpoints, "", "endpoints by listener name")
-    .read(|o, to| {
-        to.fields();
-        registration(o, &mut |part| {
-            if let Said::Endpoint(name, host, port, protocol) = part {
-                to.name(&name.to_str());
-                to.scalar(&Value::Endpoint(host.to_str().into_owned(), port, Some(protocol)));
-            }
-        });
-        to.end();
+const ENDPOINTS: Field = Field::new("endpoints", T::Endpoints, "", "endpoints by listener name").read(|o, to| {
+    to.fields();
+    registration(o, &mut |part| {
+        if let Said::Endpoint(name, host, port, protocol) = part {
+            to.name(&name.to_str());
+            to.scalar(&Value::Endpoint(host.to_str().into_owned(), port, Some(protocol)));
+        }
     });
+    to.end();
+});
 
 const FEATURES: Field =
     Field::new("features", T::Ranges, "levels", "supported range of each feature; 7+ has no upper limit").read(
@@ -45,100 +44,100 @@ const VERSION_MIN: Field = Field::new("metadataVersionMin", T::Number, "level", 
 const VERSION_MAX: Field = Field::new("metadataVersionMax", T::Number, "level", "highest metadata.version it supports")
     .follow(|o, to| to.put(metadata_version(o).map(|(_, max)| max)));
 
-pub(in crate::model) static BROKER: &[Field] =
-    &[
-        Field::new("id", T::Number, "broker id", "its node.id").usual().identity().read(id),
-        // Kafka: BrokerRegistrationState: fenced counts before controlled shutdown.
-        Field::new("status", T::Text, "", "active, fenced, or in controlled shutdown").usual().follow(|o, to| {
-            let Part::Broker(broker) = o.part() else {
-                return to.null();
-            };
-            to.put(match (broker.fenced, broker.in_controlled_shutdown) {
-                (true, _) => "fenced",
-                (false, true) => "in controlled shutdown",
-                (false, false) => "active",
-            });
-        }),
-        Field::new("fenced", T::Bool, "", "fenced: cannot lead partitions or serve clients")
-            .read(|o, to| to.put(o.broker().map(|b| b.broker.fenced))),
-        Field::new("inControlledShutdown", T::Bool, "", "controlled shutdown in progress")
-            .read(|o, to| to.put(o.broker().map(|b| b.broker.in_controlled_shutdown))),
-        Field::new("epoch", T::Number, "broker epoch", "broker epoch of this registration")
-            .usual()
-            .volatile()
-            .read(|o, to| to.put(o.broker().map(|b| b.broker.epoch))),
-        Field::new("incarnationId", T::Id, "", "the process that registered")
-            .volatile()
-            .read(|o, to| to.put(o.broker().map(|b| b.broker.incarnation))),
-        Field::new("rack", T::Text, "", "its broker.rack")
-            .usual()
-            .read(|o, to| to.put(o.broker().and_then(|b| b.registration.rack))),
-        ENDPOINTS.usual(),
-        RELEASE.usual(),
-        VERSION_MIN,
-        VERSION_MAX,
-        FEATURES,
-        Field::new("isMigratingZkBroker", T::Bool, "", "it runs on ZooKeeper and is being migrated")
-            .read(|o, to| to.put(o.broker().map(|b| b.registration.is_migrating_zk_broker.value()))),
-        Field::new("logDirs", T::Ids, "", "its log directories").read(|o, to| {
-            // Kafka: BrokerRegistration sorts them.
-            let mut dirs: Vec<_> = o.broker().into_iter().flat_map(|b| b.log_dirs.iter()).collect();
-            dirs.sort_by(crate::ids::Uuid::java_cmp);
-            to.all(dirs.into_iter().map(Directory));
-        }),
-        Field::new("cordonedLogDirs", T::Ids, "", "directories that take no new replicas; null if not reported")
-            .read(|o, to| match o.broker().and_then(|b| b.cordoned) {
-                Some(dirs) => to.all(dirs.iter().map(Directory)),
-                None => to.null(),
-            }),
-        Field::new(
-            "fencedSince",
-            T::Time,
-            "",
-            "when it was fenced (an upper bound if from a snapshot); null if it is not fenced",
-        )
-        .follow(|o, to| {
-            let by = o.broker().filter(|b| b.broker.fenced).map(|b| b.broker.fenced_by);
-            to.put(by.and_then(|by| o.log().origin(by)).map(|origin| origin.time));
-        }),
-        Field::new("registeredSince", T::Time, "", "when this process registered (an upper bound if from a snapshot)")
-            .follow(|o, to| {
-                let at = o.broker().map(|b| b.broker.registration);
-                to.put(at.and_then(|at| o.log().origin(at)).map(|origin| origin.time));
-            }),
-        Field::new("leads", T::Number, "partitions", "partitions that it leads")
-            .usual()
-            .derive(|o, d, to| to.put(broker_id(o).map(|id| d.load(id).leads))),
-        Field::new("replicaCount", T::Number, "replicas", "replicas that are assigned to it")
-            .usual()
-            .derive(|o, d, to| to.put(broker_id(o).map(|id| d.load(id).replicas))),
-        Field::new(
-            "staticConfigs",
-            T::Number,
-            "keys",
-            "number of static configs reported; null if it does not report them",
-        )
+pub(in crate::model) static BROKER: &[Field] = &[
+    Field::new("id", T::Number, "broker id", "its node.id").usual().identity().read(id),
+    // Kafka: BrokerRegistrationState: fenced counts before controlled shutdown.
+    Field::new("status", T::Text, "", "active, fenced, or in controlled shutdown").usual().follow(|o, to| {
+        let Part::Broker(broker) = o.part() else {
+            return to.null();
+        };
+        to.put(match (broker.fenced, broker.in_controlled_shutdown) {
+            (true, _) => "fenced",
+            (false, true) => "in controlled shutdown",
+            (false, false) => "active",
+        });
+    }),
+    Field::new("fenced", T::Bool, "", "fenced: cannot lead partitions or serve clients")
+        .read(|o, to| to.put(o.broker().map(|b| b.broker.fenced))),
+    Field::new("inControlledShutdown", T::Bool, "", "controlled shutdown in progress")
+        .read(|o, to| to.put(o.broker().map(|b| b.broker.in_controlled_shutdown))),
+    Field::new("epoch", T::Number, "broker epoch", "broker epoch of this registration")
         .usual()
-        .follow(|o, to| to.put(o.broker().and_then(|b| b.registration.static_configs.present()).map(|all| all.len()))),
-        Field::new("staticConfigsSize", T::Size, "bytes", "names and values of its static configs").follow(|o, to| {
-            let reported = o.broker().and_then(|b| b.registration.static_configs.present());
-            let size = |value: Option<Text<'_>>| value.map_or(0, |value| value.bytes().len());
-            let all = reported.map(|all| all.iter().map(|c| c.name.bytes().len().saturating_add(size(c.value))).sum());
-            to.scalar(&all.map_or(Value::Null, |bytes: usize| Value::Size(bytes as u64)));
+        .volatile()
+        .read(|o, to| to.put(o.broker().map(|b| b.broker.epoch))),
+    Field::new("incarnationId", T::Id, "", "the process that registered")
+        .volatile()
+        .read(|o, to| to.put(o.broker().map(|b| b.broker.incarnation))),
+    Field::new("rack", T::Text, "", "its broker.rack")
+        .usual()
+        .read(|o, to| to.put(o.broker().and_then(|b| b.registration.rack))),
+    ENDPOINTS.usual(),
+    RELEASE.usual(),
+    VERSION_MIN,
+    VERSION_MAX,
+    FEATURES,
+    Field::new("isMigratingZkBroker", T::Bool, "", "it runs on ZooKeeper and is being migrated")
+        .read(|o, to| to.put(o.broker().map(|b| b.registration.is_migrating_zk_broker.value()))),
+    Field::new("logDirs", T::Ids, "", "its log directories").read(|o, to| {
+        // Kafka: BrokerRegistration sorts them.
+        let mut dirs: Vec<_> = o.broker().into_iter().flat_map(|b| b.log_dirs.iter()).collect();
+        dirs.sort_by(crate::ids::Uuid::java_cmp);
+        to.all(dirs.into_iter().map(Directory));
+    }),
+    Field::new("cordonedLogDirs", T::Ids, "", "directories that take no new replicas; null if not reported").read(
+        |o, to| match o.broker().and_then(|b| b.cordoned) {
+            Some(dirs) => to.all(dirs.iter().map(Directory)),
+            None => to.null(),
+        },
+    ),
+    Field::new(
+        "fencedSince",
+        T::Time,
+        "",
+        "when it was fenced (an upper bound if from a snapshot); null if it is not fenced",
+    )
+    .follow(|o, to| {
+        let by = o.broker().filter(|b| b.broker.fenced).map(|b| b.broker.fenced_by);
+        to.put(by.and_then(|by| o.log().origin(by)).map(|origin| origin.time));
+    }),
+    Field::new("registeredSince", T::Time, "", "when this process registered (an upper bound if from a snapshot)")
+        .follow(|o, to| {
+            let at = o.broker().map(|b| b.broker.registration);
+            to.put(at.and_then(|at| o.log().origin(at)).map(|origin| origin.time));
         }),
-    ];
+    Field::new("leads", T::Number, "partitions", "partitions that it leads")
+        .usual()
+        .derive(|o, d, to| to.put(broker_id(o).map(|id| d.load(id).leads))),
+    Field::new("replicaCount", T::Number, "replicas", "replicas that are assigned to it")
+        .usual()
+        .derive(|o, d, to| to.put(broker_id(o).map(|id| d.load(id).replicas))),
+    Field::new(
+        "staticConfigs",
+        T::Number,
+        "keys",
+        "number of static configs reported; null if it does not report them",
+    )
+    .usual()
+    .follow(|o, to| to.put(o.broker().and_then(|b| b.registration.static_configs.present()).map(|all| all.len()))),
+    Field::new("staticConfigsSize", T::Size, "bytes", "names and values of its static configs").follow(|o, to| {
+        let reported = o.broker().and_then(|b| b.registration.static_configs.present());
+        let size = |value: Option<Text<'_>>| value.map_or(0, |value| value.bytes().len());
+        let all = reported.map(|all| all.iter().map(|c| c.name.bytes().len().saturating_add(size(c.value))).sum());
+        to.scalar(&all.map_or(Value::Null, |bytes: usize| Value::Size(bytes as u64)));
+    }),
+];
 
 pub(in crate::model) static CONTROLLER: &[Field] = &[
     Field::new("id", T::Number, "controller id", "its node.id").usual().identity().read(id),
     Field::new("decommissioned", T::Bool, "", "its registration says that it was decommissioned")
         .usual()
         .read(|o, to| to.put(controller(o).map(|c| c.mark.is_some()))),
-    Field::new("decommissionedSince", T::Time, "", "when it was decommissioned (an upper bound if from a snapshot)").usual().follow(
-        |o, to| {
+    Field::new("decommissionedSince", T::Time, "", "when it was decommissioned (an upper bound if from a snapshot)")
+        .usual()
+        .follow(|o, to| {
             let since = controller(o).and_then(|c| o.log().origin(c.mark?.since));
             to.put(since.map(|origin| origin.time));
-        },
-    ),
+        }),
     Field::new("decommissionedAt", T::Number, "offset", "the record or snapshot that decommissioned it").follow(
         |o, to| {
             let since = controller(o).and_then(|c| o.log().origin(c.mark?.since));
@@ -150,13 +149,8 @@ pub(in crate::model) static CONTROLLER: &[Field] = &[
         let leader = origin.and_then(|origin| d.state().image().quorum().leader_of(origin.epoch));
         to.put(leader.map(|leader| leader.leader));
     }),
-    Field::new(
-        "decommissionedRanges",
-        T::Text,
-        "",
-        "feature ranges in that registration: kept, permissive or none",
-    )
-    .follow(|o, to| to.put(controller(o).filter(|c| c.mark.is_some()).map(|_| ranges(o)))),
+    Field::new("decommissionedRanges", T::Text, "", "feature ranges in that registration: kept, permissive or none")
+        .follow(|o, to| to.put(controller(o).filter(|c| c.mark.is_some()).map(|_| ranges(o)))),
     Field::new("voter", T::Bool, "", "it is a live voter; null in a static quorum").usual().derive(|o, d, to| {
         let voters = d.state().image().quorum().voters();
         to.put(voters.zip(controller(o)).map(|(set, c)| set.voters.iter().any(|voter| voter.id.0 == c.id)));

@@ -126,19 +126,22 @@ pub(in crate::model) static QUOTA: &[Field] = &[
         .follow(|o, to| to.put(entity(o).and_then(|e| e.part("client-id")).flatten())),
     Field::new("ip", T::Text, "", "the address; null when it is for every address or names none")
         .follow(|o, to| to.put(entity(o).and_then(|e| e.part("ip")).flatten())),
-    Field::new("defaultFor", T::Texts, "", "entity types for which this is the default quota").follow(
-        |o, to| {
-            let defaults = entity(o).into_iter().flat_map(Entity::parts).filter(|(_, name)| name.is_none());
-            to.all(defaults.map(|(kind, _)| kind));
-        },
-    ),
+    Field::new("defaultFor", T::Texts, "", "entity types for which this is the default quota").follow(|o, to| {
+        let defaults = entity(o).into_iter().flat_map(Entity::parts).filter(|(_, name)| name.is_none());
+        to.all(defaults.map(|(kind, _)| kind));
+    }),
     NAME,
-    Field::new("value", T::Real, "depends on the key", "bytes per second, percent of a thread, or operations per second")
-        .usual()
-        .read(|o, to| match o.part() {
-            Part::Quota(value, _) => to.put(value),
-            _ => to.null(),
-        }),
+    Field::new(
+        "value",
+        T::Real,
+        "depends on the key",
+        "bytes per second, percent of a thread, or operations per second",
+    )
+    .usual()
+    .read(|o, to| match o.part() {
+        Part::Quota(value, _) => to.put(value),
+        _ => to.null(),
+    }),
 ];
 
 pub(in crate::model) static PRODUCER_IDS: &[Field] =

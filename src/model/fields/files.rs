@@ -197,7 +197,9 @@ pub(in crate::model) static PROBLEM: &[Field] = &[
     Field::new("severity", T::Text, "", "info, warning or error")
         .usual()
         .problem(|p, to| to.put(p.severity.to_string())),
-    Field::new("code", T::Text, "", "its code, for `kraftlens explain`").usual().problem(|p, to| to.put(p.code.as_str())),
+    Field::new("code", T::Text, "", "its code, for `kraftlens explain`")
+        .usual()
+        .problem(|p, to| to.put(p.code.as_str())),
     Field::new("summary", T::Text, "", "what is wrong").usual().problem(|p, to| to.put(&*p.summary)),
     Field::new("damage", T::Bool, "", "bytes or records are damaged, missing or not understood")
         .problem(|p, to| to.put(p.code.is_damage())),
@@ -216,8 +218,7 @@ pub(in crate::model) static PROBLEM: &[Field] = &[
     Field::new("found", T::Text, "", "what is there").problem(|p, to| to.put(p.found.as_deref())),
     Field::new("against", T::Fields, "", "what it conflicts with, and where")
         .problem(|p, to| side(p.other.as_ref(), to)),
-    Field::new("because", T::Fields, "", "the damage that caused it")
-        .problem(|p, to| side(p.because.as_ref(), to)),
+    Field::new("because", T::Fields, "", "the damage that caused it").problem(|p, to| side(p.because.as_ref(), to)),
     Field::new("lostRecords", T::Number, "records", "records lost by it")
         .problem(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.records))),
     Field::new("lostFrom", T::Number, "offset", "first offset lost by it")
@@ -226,12 +227,10 @@ pub(in crate::model) static PROBLEM: &[Field] = &[
         .problem(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last))),
     Field::new("lostBytes", T::Size, "bytes", "bytes lost by it")
         .problem(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.bytes).map(Value::Size).as_ref())),
-    Field::new("readable", T::Fields, "", "batches that are readable but not applied").problem(
-        |p, to| {
-            let all: Vec<Value> = p.offered.iter().map(|batch| offered(batch).into()).collect();
-            to.all(all.iter());
-        },
-    ),
+    Field::new("readable", T::Fields, "", "batches that are readable but not applied").problem(|p, to| {
+        let all: Vec<Value> = p.offered.iter().map(|batch| offered(batch).into()).collect();
+        to.all(all.iter());
+    }),
     Field::new("kafka", T::Text, "", "what Kafka does with it").problem(|p, to| to.put(p.kafka.as_deref())),
     Field::new("restLoads", T::Bool, "", "whether the rest would load without this record")
         .problem(|p, to| to.put(p.rest_loads)),

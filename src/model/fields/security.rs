@@ -28,7 +28,9 @@ pub(in crate::model) static ACL: &[Field] = &[
     Field::new("patternType", T::Text, "", "LITERAL or PREFIXED")
         .usual()
         .read(|o, to| to.put(acl(o).map(|r| AclPatternType(r.pattern_type).readable().to_string()))),
-    Field::new("host", T::Text, "", "client address; * matches any").usual().read(|o, to| to.put(acl(o).map(|r| r.host))),
+    Field::new("host", T::Text, "", "client address; * matches any")
+        .usual()
+        .read(|o, to| to.put(acl(o).map(|r| r.host))),
 ];
 
 pub(in crate::model) static SCRAM: &[Field] = &[

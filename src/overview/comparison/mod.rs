@@ -335,8 +335,9 @@ impl Copies<'_> {
                 Committed::AllVoters(voters) => {
                     format!("all {voters} voters hold them, so whoever is elected has them")
                 }
-                Committed::Unknown => "there is no snapshot, and no majority of voters has records from the newest epoch"
-                    .to_owned(),
+                Committed::Unknown => {
+                    "there is no snapshot, and no majority of voters has records from the newest epoch".to_owned()
+                }
             },
         }
     }

@@ -35,7 +35,9 @@ pub(super) fn entries(bytes: &[u8], tell: &mut dyn FnMut(Fault), each: &mut dyn 
         Ok(zip) => listed(&zip, tell, each),
         Err(error) => {
             let what = match error.kind() {
-                ErrorKind::MissingEndOfCentralDirectory => "it is truncated: its central directory is missing".to_owned(),
+                ErrorKind::MissingEndOfCentralDirectory => {
+                    "it is truncated: its central directory is missing".to_owned()
+                }
                 _ => format!("its directory cannot be parsed ({error})"),
             };
             let position = error.eocd_offset().unwrap_or(bytes.len() as u64);

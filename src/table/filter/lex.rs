@@ -37,10 +37,8 @@ pub(super) fn tokens(text: &str) -> Result<Vec<Token>, Wrong> {
         } else if let Some(mark) = MARKS.iter().find(|mark| rest.starts_with(**mark)) {
             (TokenKind::Mark(mark), mark.len())
         } else if matches!(first, '"' | '\'') {
-            quoted(rest, first).ok_or_else(|| {
-                Wrong::new(at..text.len(), "unclosed quote")
-                    .hint(format!("add the closing {first}"))
-            })?
+            quoted(rest, first)
+                .ok_or_else(|| Wrong::new(at..text.len(), "unclosed quote").hint(format!("add the closing {first}")))?
         } else {
             // Commas in braces are of a pattern: orders-{a,b}.
             let mut is_in_braces = false;

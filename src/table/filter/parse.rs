@@ -356,9 +356,7 @@ impl Parser {
             Type::Size => wrong.hint("write sizes as 1467392, 10K, 1.4M or 2GiB; units are powers of 1024"),
             Type::Bool => wrong.hint("use true, false, yes or no"),
             Type::Id => wrong.hint("ids have 22 base64url characters; LOST, MIGRATING and UNASSIGNED are ids too"),
-            Type::Numbers | Type::Texts | Type::Ids => {
-                wrong.hint("write a list as (1, 2, 3); `contains` searches one")
-            }
+            Type::Numbers | Type::Texts | Type::Ids => wrong.hint("write a list as (1, 2, 3); `contains` searches one"),
             _ => match self.kind.field(word).err().and_then(|e| e.nearest) {
                 Some(name) => wrong.hint(format!("did you mean {name}")),
                 None => wrong,
@@ -505,9 +503,10 @@ fn no_order(operator: &Token, kind: Type) -> Wrong {
 }
 
 fn no_operator(span: Range<usize>) -> Wrong {
-    Wrong::new(span, "an operator was expected here")
-        .hint("= != < <= > >= ~ !~ =~ in, not in, contains, is null; join conditions with `and` or `or`; quote values \
-               with spaces")
+    Wrong::new(span, "an operator was expected here").hint(
+        "= != < <= > >= ~ !~ =~ in, not in, contains, is null; join conditions with `and` or `or`; quote values \
+               with spaces",
+    )
 }
 
 /// What the values of a field are in a test.

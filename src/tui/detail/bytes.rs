@@ -107,10 +107,9 @@ impl Bytes {
         let length = counted(bytes.len() as u64, "byte", "bytes");
         let file = escape(&file_name(batch.file().path())).into_owned();
         let place = match batch.is_inflated() {
-            true => format!(
-                "{length} at byte {start} of the decompressed batch at byte {} of {file}",
-                batch.position()
-            ),
+            true => {
+                format!("{length} at byte {start} of the decompressed batch at byte {} of {file}", batch.position())
+            }
             false => format!("{length} at byte {start} of {file}"),
         };
         let mut pane =

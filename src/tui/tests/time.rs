@@ -37,7 +37,7 @@ fn keys_lead_to_other_moments() {
             ":2020-01-01<Enter>",
             235,
             Some(
-                "the first state in reach is that of offset 0, 2026-11-30T06:04:46.176Z; asked for \
+                "the earliest available state is at offset 0, 2026-11-30T06:04:46.176Z, after \
                  2020-01-01T00:00:00Z",
             ),
         ),
@@ -53,7 +53,7 @@ fn keys_lead_to_other_moments() {
     }
     keys(&mut model, ":@noon<Enter>");
     let said = model.message.unwrap();
-    assert!(said.starts_with("no time: 14:00, "), "{said}");
+    assert!(said.contains("yesterday 14:00"), "{said}");
 }
 
 /// The log ends with a shutdown that the brokers announced from offset 201 on.
@@ -201,7 +201,7 @@ fn a_log_that_is_cut_while_it_is_followed_is_another_one() {
     let following = time.following.as_ref().unwrap();
     assert_eq!((following.since.offset.0, following.changes), (98, 0));
     let said = model.message.unwrap();
-    assert!(said.starts_with("the node cut its log"), "{said}");
+    assert!(said.contains("truncated"), "{said}");
 }
 
 #[test]

@@ -34,10 +34,7 @@ pub(super) fn examples() -> Vec<Example> {
                 migrating(2),
                 migration(2),
             ],
-            tells: &[
-                "ZooKeeper migration: PRE_MIGRATION since 2023-11-14 22:13:48 UTC, for 0ms; controller not ready: 3000; \
-                 brokers in ZooKeeper mode: 2",
-            ],
+            tells: &["ZooKeeper migration: PRE_MIGRATION 2023-11-14 22:13:48 0ms 3000 ZooKeeper 2"],
             near: vec![feature("metadata.version", 19), migration(2), migration(3)],
         },
         Example {
@@ -47,11 +44,8 @@ pub(super) fn examples() -> Vec<Example> {
                 migration(2),
                 record("BeginTransactionRecord", 0).set("Name", "ZK Migration"),
             ],
-            tells: &[
-                "ZooKeeper migration: PRE_MIGRATION since 2023-11-14 22:13:46 UTC, for 0ms; the copy from ZooKeeper \
-                 (transaction ZK Migration) began at 2023-11-14 22:13:47 UTC and has not ended; controllers not \
-                 ready: 3000 and 3001",
-            ],
+            tells: &["ZooKeeper migration: PRE_MIGRATION 2023-11-14 22:13:46 0ms ZooKeeper ZK Migration 2023-11-14 \
+                 22:13:47 3000 3001"],
             near: vec![feature("metadata.version", 19), migration(1)],
         },
         Example {
@@ -62,40 +56,36 @@ pub(super) fn examples() -> Vec<Example> {
                 controller(3001, 3, false).set("ZkMigrationReady", true),
                 migration(1),
             ],
-            tells: &["ZooKeeper migration: MIGRATION since 2023-11-14 22:13:48 UTC, for 0ms"],
+            tells: &["ZooKeeper migration: MIGRATION 2023-11-14 22:13:48 0ms"],
             near: vec![feature("metadata.version", 19), migration(2)],
         },
         Example {
             rule: "migration-never-began",
             breaks: vec![feature("metadata.version", 19), migration(0), migrating(2)],
-            tells: &[
-                "broker 2: registered in ZooKeeper mode at 2023-11-14 22:13:47 UTC; the state of the migration is \
-                 NONE since 2023-11-14 22:13:46 UTC; 1 topic is here",
-            ],
+            tells: &["broker 2: ZooKeeper 2023-11-14 22:13:47 NONE 2023-11-14 22:13:46 1"],
             near: vec![feature("metadata.version", 19), migration(2), migrating(2)],
         },
         Example {
             rule: "migration-left-broker",
             // No migration: another rule tells what is to be done then, and it is the opposite.
             breaks: vec![migrating(3), migration(3)],
-            tells: &["broker 3: registered at 2023-11-14 22:13:45 UTC and never again, the migration was finished at \
-                 2023-11-14 22:13:46 UTC; it holds 2 replicas"],
+            tells: &["broker 3: 2023-11-14 22:13:45 2023-11-14 22:13:46 2"],
             near: vec![migrating(3), migration(0)],
         },
         Example {
             rule: "leader-without-vote",
             breaks: vec![leads(9).set("Voters", ids(&[3000, 3001]))],
-            tells: &["leader of epoch 1: led by 9; voters are 3000, 3001"],
+            tells: &["leader of epoch 1: 9 3000 3001"],
             near: vec![leads(3001).set("Voters", ids(&[3000, 3001]))],
         },
         Example {
             rule: "replaced-voters",
             breaks: vec![voters(&[(3005, 5, "c5"), (3006, 6, "c6"), (3002, 3, "c2")])],
             tells: &[
-                "voter 3000: removed at 2023-11-14 22:13:45 UTC, with directory AQEBAQEBAQEBAQEBAQEBAQ",
-                "voter 3001: removed at 2023-11-14 22:13:45 UTC, with directory AgICAgICAgICAgICAgICAg",
-                "voter 3005: added at 2023-11-14 22:13:45 UTC, with directory BQUFBQUFBQUFBQUFBQUFBQ",
-                "voter 3006: added at 2023-11-14 22:13:45 UTC, with directory BgYGBgYGBgYGBgYGBgYGBg",
+                "voter 3000: 2023-11-14 22:13:45 AQEBAQEBAQEBAQEBAQEBAQ",
+                "voter 3001: 2023-11-14 22:13:45 AgICAgICAgICAgICAgICAg",
+                "voter 3005: 2023-11-14 22:13:45 BQUFBQUFBQUFBQUFBQUFBQ",
+                "voter 3006: 2023-11-14 22:13:45 BgYGBgYGBgYGBgYGBgYGBg",
             ],
             // Kafka tolerates that one went and one came.
             near: vec![voters(&[(3005, 5, "c5"), (3001, 2, "c1"), (3002, 3, "c2")])],
@@ -103,15 +93,14 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "migration-left-broker",
             breaks: vec![migrating(2), migration(3)],
-            tells: &["broker 2: registered at 2023-11-14 22:13:45 UTC and never again, the migration was finished at \
-                 2023-11-14 22:13:46 UTC; it holds 2 replicas"],
+            tells: &["broker 2: 2023-11-14 22:13:45 2023-11-14 22:13:46 2"],
             near: vec![migrating(2), migration(3), broker(2, 3, 21, "a", &[])],
         },
     ]
 }
 
 /// What a rule says of records that come at a pace, in seconds, from a level that has snapshots by time.
-fn paced(rule: &str, count: i64, pace: i64, record: &RecordBuilder) -> Vec<String> {
+fn paced(rule: &str, count: i64, pace: i64, record: &RecordBuilder) -> Vec<super::Evidence> {
     let level = (0, feature("metadata.version", 33));
     let rest = (1..count).map(|n| (n * pace, record.clone()));
     let records: Vec<_> = std::iter::once(level).chain(rest).collect();
@@ -122,10 +111,7 @@ fn paced(rule: &str, count: i64, pace: i64, record: &RecordBuilder) -> Vec<Strin
 fn a_log_without_snapshots() {
     let rule = "missing-snapshot";
     let idle = record("NoOpRecord", 0);
-    assert_eq!(
-        paced(rule, 242, 30, &idle),
-        ["file 00000000000000000000.log: no snapshot, 17.0 KiB and 2h of log since"]
-    );
+    assert_eq!(paced(rule, 242, 30, &idle), ["file 00000000000000000000.log: 17.0 KiB 2h"]);
     // Two hours are not more than twice an hour; and nobody writes to the other.
     assert_eq!(paced(rule, 241, 30, &idle), [""; 0]);
     assert_eq!(paced(rule, 10, 3000, &idle), [""; 0]);
@@ -135,10 +121,7 @@ fn a_log_without_snapshots() {
 fn a_log_that_grows_fast() {
     let rule = "fast-growth";
     let big = config(2, "t", "note", Some(&"x".repeat(32_000)));
-    assert_eq!(
-        paced(rule, 1802, 2, &big),
-        ["file 00000000000000000000.log: 1.3 GiB a day, by 1h of log; 100 % are ConfigRecord",]
-    );
+    assert_eq!(paced(rule, 1802, 2, &big), ["file 00000000000000000000.log: 1.3 GiB 1h 100 % ConfigRecord",]);
     assert_eq!(paced(rule, 1202, 3, &big), [""; 0]);
 }
 
@@ -149,11 +132,7 @@ fn a_time_without_a_controller() {
         let records: Vec<_> = idle.collect();
         told_by("silent-quorum", &audited(&records, &Parameters::default()))
     };
-    assert_eq!(
-        told(59),
-        ["file 00000000000000000000.log: nothing after offset 99 from 2023-11-14 22:14:59 UTC to \
-             2023-11-14 22:15:59 UTC, for 1m",]
-    );
+    assert_eq!(told(59), ["file 00000000000000000000.log: 99 2023-11-14 22:14:59 2023-11-14 22:15:59 1m",]);
     assert_eq!(told(58), [""; 0]);
 }
 

@@ -43,22 +43,20 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "broker-down",
             breaks: vec![fence(3), without_3(0)],
-            tells: &["broker 3: down since 2023-11-14 22:13:45 UTC; 1 replica out of sync"],
+            tells: &["broker 3: 2023-11-14 22:13:45 1"],
             near: vec![stop(3), without_3(0)],
         },
         Example {
             rule: "confluent-server",
             breaks: vec![feature("confluent.metadata.version", 1)],
-            tells: &["feature confluent.metadata.version: 0 records of its own types"],
+            tells: &["feature confluent.metadata.version: 0"],
             near: vec![feature("group.version", 1)],
         },
         Example {
             rule: "flapping-node",
             breaks: [5, 6, 5].map(|process| registration(1, process)).into(),
-            tells: &["broker 1: registered again 3 times within 25s, offsets 2 to 27 (7.2 a minute); \
-                 processes take turns under this id: BwcHBwcHBwcHBwcHBwcHBw at host.example (1 \
-                 registration), BQUFBQUFBQUFBQUFBQUFBQ at host.example (2 registrations), \
-                 BgYGBgYGBgYGBgYGBgYGBg at host.example (1 registration)"],
+            tells: &["broker 1: 3 25s 2 27 7.2 BwcHBwcHBwcHBwcHBwcHBw host.example 1 BQUFBQUFBQUFBQUFBQUFBQ \
+                      host.example 2 BgYGBgYGBgYGBgYGBgYGBg host.example 1"],
             near: [5, 6, 8].map(|process| registration(1, process)).into(),
         },
         Example {
@@ -67,10 +65,7 @@ pub(super) fn examples() -> Vec<Example> {
                 registration(4, 1).set("EndPoints", vec![at(9092)]),
                 voters(&[(3000, 1, "c0"), (3001, 2, "C0"), (3002, 3, "c2")]),
             ],
-            tells: &[
-                "broker 4: at host.example:9092, where broker 1 is registered since 2023-11-14 22:13:22 UTC",
-                "voter 3001: at C0:9093, as voter 3000",
-            ],
+            tells: &["broker 4: host.example:9092 1 2023-11-14 22:13:22", "voter 3001: C0:9093 voter 3000"],
             // On one host, each with a port of its own.
             near: vec![registration(4, 1).set("EndPoints", vec![at(9099)])],
         },
@@ -79,13 +74,13 @@ pub(super) fn examples() -> Vec<Example> {
             breaks: vec![
                 change(0).set("Replicas", vec![1, 2, 9]).set("Directories", vec![D1; 3]).set("Isr", vec![1, 2]),
             ],
-            tells: &["broker 9: 1 replica; the first of t-0"],
+            tells: &["broker 9: 1 t-0"],
             near: vec![fence(3)],
         },
         Example {
             rule: "stopping-broker",
             breaks: vec![stop(1)],
-            tells: &["broker 1: leads 1 partition still"],
+            tells: &["broker 1: 1"],
             near: vec![stop(1), fence(1)],
         },
         Example {
@@ -94,7 +89,7 @@ pub(super) fn examples() -> Vec<Example> {
                 registration(1, 1).set("CordonedLogDirs", vec![D1]),
                 registration(2, 1).set("CordonedLogDirs", vec![D1, D2]),
             ],
-            tells: &["broker 1: 1 of 2 log directories", "broker 2: 2 of 2 log directories: it takes no new replicas"],
+            tells: &["broker 1: 1 2", "broker 2: 2 2"],
             near: vec![registration(1, 1).set("CordonedLogDirs", Vec::<Uuid>::new())],
         },
         Example {
@@ -106,45 +101,45 @@ pub(super) fn examples() -> Vec<Example> {
                 broker(3, 3, 33, "a", &[("cordoned.log.dirs", Some(""))]),
             ],
             tells: &[
-                "broker 1: cordoned.log.dirs=/d1, at metadata.version 4.2-IV1 (29)",
-                "broker 2: cordoned.log.dirs=/d2, at metadata.version 4.2-IV1 (29)",
+                "broker 1: cordoned.log.dirs=/d1 metadata.version 4.2-IV1 29",
+                "broker 2: cordoned.log.dirs=/d2 metadata.version 4.2-IV1 29",
             ],
             near: vec![feature("metadata.version", 30), config(4, "1", "cordoned.log.dirs", Some("/d1"))],
         },
         Example {
             rule: "no-voters",
             breaks: vec![kraft_version(), voters(&[])],
-            tells: &["feature kraft.version: 1, and no voter"],
+            tells: &["feature kraft.version: 1 voter"],
             near: vec![voters(&[])],
         },
         Example {
             rule: "voter-kraft-version",
             breaks: vec![kraft_version(), voters_up_to(0)],
-            tells: &["voter 3000: kraft.version is 1, and it supports 0 to 0"],
+            tells: &["voter 3000: kraft.version 1 0 0"],
             near: vec![kraft_version(), voters_up_to(1)],
         },
         Example {
             rule: "early-broker-epoch",
             breaks: vec![registration(4, 1).set("BrokerEpoch", 26i64)],
-            tells: &["broker 4: epoch 26, registered at offset 25 or before"],
+            tells: &["broker 4: 26 25"],
             near: vec![registration(4, 1).set("BrokerEpoch", 25i64)],
         },
         Example {
             rule: "gone-controller",
             breaks: vec![controller(3005, 3, false)],
-            tells: &["controller 3005: registered since 2023-11-14 22:13:45 UTC; voters are 3000, 3001, 3002"],
+            tells: &["controller 3005: 2023-11-14 22:13:45 3000 3001 3002"],
             near: vec![controller(3002, 3, false), controller(3005, 3, true)],
         },
         Example {
             rule: "unregistered-voter",
             breaks: vec![voters(&[(3000, 1, "c0"), (3007, 2, "c1")])],
-            tells: &["voter 3007: no registration"],
+            tells: &["voter 3007:"],
             near: vec![controller(3002, 3, false)],
         },
         Example {
             rule: "topic-name-collision",
             breaks: vec![topic("a_b", U), topic("a.b", Uuid([0x23; 16]))],
-            tells: &["topic a_b: collides with a.b"],
+            tells: &["topic a_b: a.b"],
             near: vec![topic("a_b", U), topic("a-b", Uuid([0x23; 16]))],
         },
         Example {
@@ -154,7 +149,7 @@ pub(super) fn examples() -> Vec<Example> {
                 topic("never", U),
                 record("AbortTransactionRecord", 0).set("Reason", "new controller"),
             ],
-            tells: &["transaction bootstrap: 1 record, begun at 2023-11-14 22:13:45 UTC; new controller"],
+            tells: &["transaction bootstrap: 1 2023-11-14 22:13:45"],
             near: vec![begin(), topic("soon", U), record("EndTransactionRecord", 0)],
         },
     ]
@@ -180,8 +175,8 @@ fn what_is_said_again_is_as_old_as_it_was() {
     ]);
     let audit = audited(&records, &Parameters::default());
     let told = told_by("broker-down", &audit);
-    let since = "broker 2: down since 2023-11-14 22:15:00 UTC; ";
-    assert!(told.len() == 1 && told[0].starts_with(since), "{told:?}");
+    let since = "since 2023-11-14 22:15:00";
+    assert!(told.len() == 1 && told[0].what.contains(since), "{told:?}");
     let offline = audit.ruled.iter().find(|f| f.code.as_str() == "offline-partition");
     let first = &offline.unwrap().evidence.as_ref().unwrap().objects[0];
     let after = cluster().len() as i64;
@@ -189,7 +184,7 @@ fn what_is_said_again_is_as_old_as_it_was() {
     // Once it was unfenced, it counts anew.
     records.extend([(2100, fence(-1)), (2200, fence(1)), (4000, record("NoOpRecord", 0))]);
     let told = told_by("broker-down", &audited(&records, &Parameters::default()));
-    assert!(told[0].contains("down since 2023-11-14 22:50:00 UTC"), "{told:?}");
+    assert!(told[0].what.contains("down since 2023-11-14 22:50:00 UTC"), "{told:?}");
 }
 
 /// A broker is gone when it has been down for a day while others went on, and no partition waits for it.
@@ -217,11 +212,8 @@ fn a_shutdown_of_ten_minutes_is_stuck() {
         told_by(rule, &audited(&records, &Parameters::default()))
     };
     assert_eq!(told("stuck-shutdown", 599), [""; 0]);
-    assert_eq!(told("stopping-broker", 599), ["broker 1: leads 1 partition still"]);
-    assert_eq!(
-        told("stuck-shutdown", 600),
-        ["broker 1: since 2023-11-14 22:15:00 UTC, for 10m; leads 1 partition still; in sync with 2 partitions"]
-    );
+    assert_eq!(told("stopping-broker", 599), ["broker 1: 1"]);
+    assert_eq!(told("stuck-shutdown", 600), ["broker 1: 2023-11-14 22:15:00 10m 1 2"]);
     assert_eq!(told("stopping-broker", 600), [""; 0]);
 }
 

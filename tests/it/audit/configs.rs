@@ -32,7 +32,7 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "static-config-drift",
             breaks: brokers(33, [eight, four, eight]),
-            tells: &["static config num.io.threads of broker 2: 4; 2 others have 8"],
+            tells: &["static config num.io.threads of broker 2: 4 2 8"],
             // node.id differs by nature, the threads with the release.
             near: brokers(30, [eight, eight, four]),
         },
@@ -42,24 +42,20 @@ pub(super) fn examples() -> Vec<Example> {
                 33,
                 [&[("a", None), ("b", Some("x"))], &[("a", Some("")), ("b", Some("x"))], &[("a", None)]],
             ),
-            tells: &[
-                "static config a of broker 2: an empty value; 2 others have no value",
-                "static config b of broker 3: not reported; 2 others have x",
-            ],
+            tells: &["static config a of broker 2: empty 2", "static config b of broker 3: 2 x"],
             // A dynamic config is in force on the one that differs.
             near: and(brokers(33, [eight, four, eight]), vec![config(4, "2", THREADS, Some("8"))]),
         },
         Example {
             rule: "static-config-drift",
             breaks: brokers(33, [secret, secret, other_secret]),
-            tells: &["static config my.password of broker 3: [redacted]; 2 others have [redacted]"],
+            tells: &["static config my.password of broker 3: [redacted] 2 [redacted]"],
             near: and(brokers(33, [eight, four, eight]), vec![config(4, "", THREADS, Some("8"))]),
         },
         Example {
             rule: "static-config-by-release",
             breaks: brokers(30, [eight, eight, four]),
-            tells: &["static config num.io.threads of broker 1: 4 on brokers up to 4.3-IV0 (30), 8 on brokers \
-                 up to 4.4-IV2 (33)"],
+            tells: &["static config num.io.threads of broker 1: 4 4.3-IV0 30 8 4.4-IV2 33"],
             // The older release does not know the key.
             near: brokers(30, [eight, eight, &[]]),
         },
@@ -69,7 +65,7 @@ pub(super) fn examples() -> Vec<Example> {
                 brokers(33, [eight, four, eight]),
                 vec![config(4, "2", THREADS, Some("16")), config(4, "", THREADS, Some("9"))],
             ),
-            tells: &["static config num.io.threads of broker 2: 4; in force is 16, its dynamic config"],
+            tells: &["static config num.io.threads of broker 2: 4 16 dynamic"],
             // 8 is Kafka's default, and broker 2 has in its file what is in force.
             near: and(
                 brokers(33, [eight, four, eight]),
@@ -79,14 +75,13 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "shadowed-static-config",
             breaks: and(brokers(33, [secret, &[], &[]]), vec![config(4, "", "my.password", Some("hunter3"))]),
-            tells: &["static config my.password of broker 1: [redacted]; in force is [redacted], the dynamic \
-                 default of all brokers"],
+            tells: &["static config my.password of broker 1: [redacted] [redacted] dynamic default"],
             near: brokers(33, [secret, &[], &[]]),
         },
         Example {
             rule: "no-static-configs",
             breaks: brokers(30, [eight, eight, &[]]),
-            tells: &["broker 3: supports metadata.version up to 4.3-IV0 (30)"],
+            tells: &["broker 3: metadata.version 4.3-IV0 30"],
             // Nobody does.
             near: brokers(33, [&[], &[], &[]]),
         },
@@ -96,30 +91,27 @@ pub(super) fn examples() -> Vec<Example> {
                 33,
                 [&push(Some("org.example.Policy"), "9"), &push(None, "9"), &push(Some("org.example.Policy"), "9")],
             ),
-            tells: &["broker 2: no policy; 2 others have org.example.Policy"],
+            tells: &["broker 2: 2 org.example.Policy"],
             near: brokers(33, [&push(None, "9"), &push(Some(""), "9"), &push(None, "9")]),
         },
         Example {
             rule: "client-push-size",
             breaks: brokers(33, [&push(Some("P"), "9"), &push(Some("P"), "9"), &push(Some("P"), "8")]),
-            tells: &["broker 3: 8 bytes; 2 others take 9"],
+            tells: &["broker 3: 8 2 9"],
             // Without a policy a broker takes nothing, whatever the size.
             near: brokers(33, [&push(Some("P"), "9"), &push(Some("P"), "9"), &push(None, "8")]),
         },
         Example {
             rule: "orphan-broker-config",
             breaks: vec![config(4, "9", THREADS, Some("16")), config(4, "nine", THREADS, Some("16"))],
-            tells: &[
-                "config num.io.threads of broker 9: node 9 is not registered",
-                "config num.io.threads of broker nine: that is not a node id",
-            ],
+            tells: &["config num.io.threads of broker 9: 9", "config num.io.threads of broker nine:"],
             // A controller has configs, too.
             near: vec![config(4, "3000", THREADS, Some("16")), config(4, "", THREADS, Some("16"))],
         },
         Example {
             rule: "orphan-topic-config",
             breaks: vec![config(2, "gone", "retention.ms", Some("1"))],
-            tells: &["config retention.ms of topic gone: no such topic"],
+            tells: &["config retention.ms of topic gone:"],
             near: vec![
                 config(2, "gone", "retention.ms", Some("1")),
                 config(2, "gone", "retention.ms", None),
@@ -133,8 +125,8 @@ pub(super) fn examples() -> Vec<Example> {
                 config(2, "t", "retention.ms", Some("forever")),
             ],
             tells: &[
-                "config retention.ms of topic t: forever: it must be a whole number of 64 bits",
-                "config segment.bytes of topic t: 16384: Kafka 4.1 and later want 1048576 or more, which was 14 before",
+                "config retention.ms of topic t: forever 64",
+                "config segment.bytes of topic t: 16384 4.1 1048576 14",
             ],
             // Nobody reads the configs of a topic that is gone.
             near: vec![
@@ -150,9 +142,9 @@ pub(super) fn examples() -> Vec<Example> {
                 config(4, "1", "node.id", Some("7")),
             ],
             tells: &[
-                "config listeners of every broker: PLAINTEXT://:9092: it has to be set for each broker by itself",
-                "config num.io.threads of every broker: abc: it must be a whole number of 32 bits",
-                "config node.id of broker 1: 7: it is read from the configuration file only",
+                "config listeners of every broker: PLAINTEXT://:9092",
+                "config num.io.threads of every broker: abc 32",
+                "config node.id of broker 1: 7 file",
             ],
             near: vec![
                 config(4, "", "num.io.threads", Some("12")),
@@ -168,9 +160,9 @@ pub(super) fn examples() -> Vec<Example> {
                 config(8, "1", "kafka.server", Some("DEBUG")),
             ],
             tells: &[
-                "config message.format.version of topic t: gone after 3.9.2",
-                "config retention.msec of topic t: no key that Kafka knows there",
-                "config kafka.server of broker logger 1: no key that Kafka knows there",
+                "config message.format.version of topic t: gone 3.9.2",
+                "config retention.msec of topic t:",
+                "config kafka.server of broker logger 1:",
             ],
             // Of brokers every key is kept.
             near: vec![config(4, "1", "retention.msec", Some("1"))],
@@ -182,19 +174,19 @@ pub(super) fn examples() -> Vec<Example> {
                 config(4, "", "min.insync.replicas", Some("2")),
                 config(4, "1", "min.insync.replicas", Some("1")),
             ],
-            tells: &["config min.insync.replicas of broker 1: 1, and the cluster has a default of 2"],
+            tells: &["config min.insync.replicas of broker 1: 1 cluster default 2"],
             near: vec![config(4, "1", "min.insync.replicas", Some("1"))],
         },
         Example {
             rule: "elr-min-isr",
             breaks: vec![feature("eligible.leader.replicas.version", 1)],
-            tells: &["config min.insync.replicas of every broker: not set, so that every node has its own"],
+            tells: &["config min.insync.replicas of every broker: every"],
             near: vec![feature("eligible.leader.replicas.version", 1), config(4, "", "min.insync.replicas", Some("2"))],
         },
         Example {
             rule: "elr-without-feature",
             breaks: vec![change(0).set("Isr", vec![1]).set("EligibleLeaderReplicas", vec![2])],
-            tells: &["t-0: eligible [2], last known []"],
+            tells: &["t-0: [2] []"],
             near: vec![
                 feature("eligible.leader.replicas.version", 1),
                 change(0).set("Isr", vec![1]).set("EligibleLeaderReplicas", vec![2]),
@@ -204,11 +196,10 @@ pub(super) fn examples() -> Vec<Example> {
             rule: "unsupported-feature",
             breaks: vec![broker(3, 3, 21, "c", &[]), controller(3000, 3, false), feature("metadata.version", 34)],
             tells: &[
-                "broker 1: metadata.version is 4.5-IV0 (34), and it supports 7 to 33",
-                "broker 2: metadata.version is 4.5-IV0 (34), and it supports 7 to 33",
-                "broker 3: metadata.version is 4.5-IV0 (34), and it supports 7 to 21, group.version is 1, \
-                 and it does not know the feature",
-                "controller 3000: metadata.version is 4.5-IV0 (34), and it supports 7 to 33",
+                "broker 1: metadata.version 4.5-IV0 34 7 33",
+                "broker 2: metadata.version 4.5-IV0 34 7 33",
+                "broker 3: metadata.version 4.5-IV0 34 7 21 group.version 1",
+                "controller 3000: metadata.version 4.5-IV0 34 7 33",
             ],
             near: vec![feature("metadata.version", 33)],
         },

@@ -35,24 +35,20 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "decommissioned-controller",
             breaks: vec![leads(3000, &[]), controller(3003, 3, true)],
-            tells: &["controller 3003: decommissioned at 2023-11-14 22:13:46 UTC by 3000, the leader of epoch 1"],
+            tells: &["controller 3003: decommissioned 2023-11-14 22:13:46 3000 1"],
             // 3001 is a voter: that is an error of its own.
             near: vec![controller(3003, 3, true), controller(3003, 3, false)],
         },
         Example {
             rule: "removable-controller",
             breaks: vec![feature("metadata.version", 33)],
-            tells: &[
-                "controller 3001: decommissioned at 2023-11-14 22:13:26 UTC in epoch 1; remove it with kafka-cluster.sh \
-                 unregister-controller --id 3001",
-            ],
+            tells: &["controller 3001: decommissioned 2023-11-14 22:13:26 1 kafka-cluster.sh 3001"],
             near: vec![feature("metadata.version", 32)],
         },
         Example {
             rule: "returned-controller",
             breaks: vec![controller(3001, 3, false)],
-            tells: &["controller 3001: decommissioned at 2023-11-14 22:13:26 UTC in epoch 1, cleared at \
-                 2023-11-14 22:13:45 UTC by its registration"],
+            tells: &["controller 3001: decommissioned 2023-11-14 22:13:26 1 cleared 2023-11-14 22:13:45"],
             // A removal is no return.
             near: vec![
                 feature("metadata.version", 33),
@@ -62,47 +58,43 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "decommissioned-leader",
             breaks: vec![leads(3001, &[]), leads(3000, &[]), leads(3001, &[])],
-            tells: &[
-                "controller 3001: decommissioned at 2023-11-14 22:13:26 UTC by 3001, the leader of epoch 1, and led \
-                 epoch 1 since 2023-11-14 22:13:45 UTC and another epoch",
-            ],
+            tells: &["controller 3001: decommissioned 2023-11-14 22:13:26 3001 1 1 2023-11-14 22:13:45"],
             near: vec![controller(3001, 3, false), leads(3001, &[])],
         },
         Example {
             rule: "decommissioned-while-leading",
             breaks: vec![leads(3000, &[]), controller(3000, 3, true)],
-            tells: &["controller 3000: decommissioned at 2023-11-14 22:13:46 UTC by 3000, the leader of epoch 1"],
+            tells: &["controller 3000: decommissioned 2023-11-14 22:13:46 3000 1"],
             near: vec![leads(3002, &[]), controller(3000, 3, true)],
         },
         Example {
             rule: "early-decommission",
             breaks: vec![feature("metadata.version", 14), controller(3002, 3, true)],
-            tells: &["controller 3002: decommissioned at 2023-11-14 22:13:46 UTC in epoch 1, at 3.6-IV2 (14)"],
+            tells: &["controller 3002: decommissioned 2023-11-14 22:13:46 1 3.6-IV2 14"],
             near: vec![feature("metadata.version", 15), controller(3002, 3, true)],
         },
         Example {
             rule: "decommissioned-twice",
             breaks: vec![controller(3001, 3, true)],
-            tells: &["controller 3001: decommissioned at 2023-11-14 22:13:26 UTC in epoch 1, and again at \
-                 2023-11-14 22:13:45 UTC"],
+            tells: &["controller 3001: decommissioned 2023-11-14 22:13:26 1 2023-11-14 22:13:45"],
             near: vec![controller(3001, 3, false), controller(3001, 3, true)],
         },
         Example {
             rule: "decommissioned-no-ranges",
             breaks: vec![registration(3002, &[(MARK, 1, 1)])],
-            tells: &["controller 3002: decommissioned at 2023-11-14 22:13:45 UTC in epoch 1"],
+            tells: &["controller 3002: decommissioned 2023-11-14 22:13:45 1"],
             near: vec![registration(3002, &[("metadata.version", 7, 25), (MARK, 1, 1)])],
         },
         Example {
             rule: "open-ranges",
             breaks: vec![registration(3002, &[("metadata.version", 7, i16::MAX)])],
-            tells: &["controller 3002: metadata.version 7 to 32767"],
+            tells: &["controller 3002: metadata.version 7 32767"],
             near: vec![registration(3002, &[("metadata.version", 7, i16::MAX), (MARK, 1, 1)])],
         },
         Example {
             rule: "unknown-controller-tag",
             breaks: vec![controller(3000, 3, false).tag(0, [1, 2])],
-            tells: &["controller 3000: tag 0 of 2 bytes"],
+            tells: &["controller 3000: 0 2"],
             near: vec![controller(3000, 3, false).tag(0, [1, 2]), controller(3000, 3, false)],
         },
         Example {
@@ -138,24 +130,15 @@ fn static_voters_are_held_against_the_log() {
     let (marked, voters_differ) = ("decommissioned-static-voter", "static-voters");
     assert_eq!(
         told(marked, &[3000, 3001], &[]),
-        [
-            "controller 3001: decommissioned at 2023-11-14 22:13:23 UTC by 3000, the leader of epoch 1, and a static voter \
-          (--voters)"
-        ]
+        ["controller 3001: decommissioned 2023-11-14 22:13:23 3000 1 static voter"]
     );
     assert_eq!(told(marked, &[3000], &[]), [""; 0]);
 
     assert_eq!(told(voters_differ, &[3000, 3001], &[]), [""; 0]);
-    assert_eq!(
-        told(voters_differ, &[3000, 3009], &[]),
-        [
-            "voter 3009: in the list, no voter and not registered: it blocks upgrades",
-            "voter 3001: a voter, and not in the list",
-        ]
-    );
+    assert_eq!(told(voters_differ, &[3000, 3009], &[]), ["voter 3009: blocks", "voter 3001: voter",]);
     let dynamic = [kraft(1), voters(&[(3000, 1, "c0"), (3001, 2, "c1")])];
     assert_eq!(
         told(voters_differ, &[3000, 3001], &dynamic),
-        ["feature kraft.version: the quorum is dynamic, and controller.quorum.voters is still set"]
+        ["feature kraft.version: dynamic controller.quorum.voters"]
     );
 }

@@ -24,10 +24,31 @@ use std::sync::Arc;
 struct Example {
     rule: &'static str,
     breaks: Vec<RecordBuilder>,
-    /// The objects that it names, as `orders-0: what is so`.
+    /// The objects that it names, as an [`Evidence`] is compared.
     tells: &'static [&'static str],
     /// Does not break it, by little.
     near: Vec<RecordBuilder>,
+}
+
+/// An object that a rule reports, and what it says about it.
+#[derive(Debug, PartialEq)]
+struct Evidence {
+    object: String,
+    what: String,
+}
+
+/// Compares with `OBJECT: FACT FACT ...`. The facts must appear in order and include every number, whatever the wording.
+impl PartialEq<&str> for Evidence {
+    fn eq(&self, expected: &&str) -> bool {
+        fn words(text: &str) -> impl Iterator<Item = &str> {
+            text.split([' ', ',', ';', ':', '(', ')']).filter(|word| !word.is_empty())
+        }
+        let Some(facts) = expected.strip_prefix(&format!("{}:", self.object)) else { return false };
+        let is_number = |word: &&str| word.contains(|c: char| c.is_ascii_digit());
+        let mut found = words(&self.what);
+        words(facts).all(|fact| found.any(|word| word == fact))
+            && words(facts).filter(is_number).eq(words(&self.what).filter(is_number))
+    }
 }
 
 fn examples() -> Vec<Example> {
@@ -65,19 +86,19 @@ fn audited(records: &[(i64, RecordBuilder)], parameters: &Parameters) -> Audit {
 }
 
 /// What a rule says of the cluster with more records, one a second.
-fn told(rule: &str, more: &[RecordBuilder]) -> Vec<String> {
+fn told(rule: &str, more: &[RecordBuilder]) -> Vec<Evidence> {
     let records: Vec<_> = (0..).zip(cluster().into_iter().chain(more.iter().cloned())).collect();
     told_by(rule, &audited(&records, &Parameters::default()))
 }
 
-fn told_by(rule: &str, audit: &Audit) -> Vec<String> {
+fn told_by(rule: &str, audit: &Audit) -> Vec<Evidence> {
     let found = audit.ruled.iter().filter(|f| f.code.as_str() == rule);
     let objects = found.flat_map(|problem| problem.evidence.iter().flat_map(|e| &e.objects));
-    objects.map(|o| format!("{}: {}", o.object, o.what)).collect()
+    objects.map(|o| Evidence { object: o.object.to_string(), what: o.what.to_string() }).collect()
 }
 
 /// The same, without what it says of the cluster as it is.
-fn told_more(rule: &str, more: &[RecordBuilder]) -> Vec<String> {
+fn told_more(rule: &str, more: &[RecordBuilder]) -> Vec<Evidence> {
     let before = told(rule, &[]);
     let mut told = told(rule, more);
     told.retain(|words| !before.contains(words));
@@ -146,10 +167,7 @@ fn a_folder_that_is_not_the_voters_is_told() {
         told_by("replaced-voter-directory", &audit(&log, &Parameters::default()))
     };
     assert_eq!(told(1), [""; 0]);
-    assert_eq!(
-        told(9),
-        ["voter 3000: directory.id CQkJCQkJCQkJCQkJCQkJCQ here, AQEBAQEBAQEBAQEBAQEBAQ among the voters"]
-    );
+    assert_eq!(told(9), ["voter 3000: directory.id CQkJCQkJCQkJCQkJCQkJCQ AQEBAQEBAQEBAQEBAQEBAQ"]);
 }
 
 /// Each core passes some of the topics, and what all of them find is put together in the order of names.

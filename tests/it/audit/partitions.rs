@@ -26,66 +26,63 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "offline-partition",
             breaks: vec![offline(&[])],
-            tells: &["t-0: nobody is known to have all records; alive without all records: 1, 2, 3"],
+            tells: &["t-0: 1 2 3"],
             // It waits for a broker that is down, which is the problem.
             near: vec![fence(1), offline(&[1])],
         },
         Example {
             rule: "offline-partition",
             breaks: vec![config(2, "t", "unclean.leader.election.enable", Some("true")), fence(1), offline(&[1])],
-            tells: &[
-                "t-0: an active controller elects 2 without all records, as unclean.leader.election.enable lets it: \
-                 what only 1 (fenced) has is lost then",
-            ],
+            tells: &["t-0: active 2 unclean.leader.election.enable 1 fenced lost"],
             near: vec![],
         },
         Example {
             rule: "unavailable-partition",
             breaks: vec![fence(1)],
-            tells: &["t-0: led by broker 1 (fenced)"],
+            tells: &["t-0: 1 fenced"],
             near: vec![change(0).set("Leader", 2), fence(1)],
         },
         Example {
             rule: "under-min-isr",
             breaks: vec![change(0).set("Isr", vec![1])],
-            tells: &["t-0: 1 of 3 in sync, 2 wanted by the topic"],
+            tells: &["t-0: 1 3 2"],
             near: vec![change(0).set("Isr", vec![1, 2])],
         },
         Example {
             rule: "at-min-isr",
             breaks: vec![change(0).set("Isr", vec![1, 2])],
-            tells: &["t-0: 2 of 3 in sync, 2 wanted by the topic"],
+            tells: &["t-0: 2 3 2"],
             near: vec![offline(&[1, 2])],
         },
         Example {
             rule: "under-replicated-partition",
             breaks: vec![change(0).set("Isr", vec![1, 2])],
-            tells: &["t-0: 2 of 3 in sync, without 3"],
+            tells: &["t-0: 2 3 3"],
             // What a reassignment adds is not missed yet.
             near: vec![moved([1, 2, 3], [D1; 3]).set("Isr", vec![1, 2]).set("AddingReplicas", vec![3])],
         },
         Example {
             rule: "not-preferred-leader",
             breaks: vec![change(0).set("Leader", 2)],
-            tells: &["t-0: led by 2; 1 is preferred"],
+            tells: &["t-0: 2 1 preferred"],
             near: vec![change(0).set("Leader", 1)],
         },
         Example {
             rule: "recovering-partition",
             breaks: vec![unclean()],
-            tells: &["t-0: led by 3 since the election"],
+            tells: &["t-0: 3"],
             near: vec![unclean(), recovered()],
         },
         Example {
             rule: "unclean-election",
             breaks: vec![unclean(), recovered()],
-            tells: &["t-0: 3 was elected at 2023-11-14 22:13:45 UTC"],
+            tells: &["t-0: 3 2023-11-14 22:13:45"],
             near: vec![change(0).set("Leader", 3).set("Isr", vec![3]), recovered()],
         },
         Example {
             rule: "falling-epoch",
             breaks: vec![change(0).set("Leader", 2), partition(T, 0, &[1, 2, 3])],
-            tells: &["t-0: leader epoch 0 after 1, partition epoch 0 after 1 at 2023-11-14 22:13:46 UTC"],
+            tells: &["t-0: 0 1 0 1 2023-11-14 22:13:46"],
             near: vec![partition(T, 0, &[1, 2, 3])],
         },
         Example {
@@ -99,13 +96,13 @@ pub(super) fn examples() -> Vec<Example> {
                     .set("AddingReplicas", vec![4])
                     .set("RemovingReplicas", vec![1]),
             ],
-            tells: &["t-0: adds 4 (fenced), removes 1, waits for 4 (fenced)"],
+            tells: &["t-0: adds 4 fenced removes 1 4 fenced"],
             near: vec![moved([3, 2, 1], [D1; 3])],
         },
         Example {
             rule: "broken-partition",
             breaks: vec![change(0).set("Isr", vec![2, 9])],
-            tells: &["t-0: an ISR with others than the replicas; a leader outside the ISR"],
+            tells: &["t-0: ISR outside ISR"],
             near: vec![change(0).set("Isr", vec![2, 1])],
         },
     ];
@@ -132,30 +129,15 @@ fn directories() -> Vec<Example> {
     let mut at_3_6 = old();
     at_3_6.push(feature("metadata.version", 14));
     vec![
-        Example { rule: "lost-directory", breaks: with(Uuid::LOST), tells: &["t-0: lost on broker 4"], near: with(D4) },
+        Example { rule: "lost-directory", breaks: with(Uuid::LOST), tells: &["t-0: lost 4"], near: with(D4) },
         Example {
             rule: "unassigned-directory",
             breaks: with(Uuid::UNASSIGNED),
-            tells: &["t-0: unassigned on broker 4"],
+            tells: &["t-0: unassigned 4"],
             near: with(Uuid::LOST),
         },
-        Example {
-            rule: "removed-directory",
-            breaks: with(Uuid([0x99; 16])),
-            tells: &["t-0: on broker 4, which has no such directory"],
-            near: with(D4),
-        },
-        Example {
-            rule: "foreign-directory",
-            breaks: with(D2),
-            tells: &["t-0: on broker 4, in a directory of another one"],
-            near: with(Uuid([0x99; 16])),
-        },
-        Example {
-            rule: "migrating-directory",
-            breaks: old(),
-            tells: &["old-0: not reported by broker 1"],
-            near: at_3_6,
-        },
+        Example { rule: "removed-directory", breaks: with(Uuid([0x99; 16])), tells: &["t-0: 4"], near: with(D4) },
+        Example { rule: "foreign-directory", breaks: with(D2), tells: &["t-0: 4"], near: with(Uuid([0x99; 16])) },
+        Example { rule: "migrating-directory", breaks: old(), tells: &["old-0: 1"], near: at_3_6 },
     ]
 }

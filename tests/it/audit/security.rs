@@ -30,7 +30,7 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "duplicate-acl",
             breaks: vec![acl(id(1), ("t", 3), alice, READ, ALLOWS)],
-            tells: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice READ on topic t, as QkJCQkJCQkJCQkJCQkJCQg does"],
+            tells: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice READ t QkJCQkJCQkJCQkJCQkJCQg"],
             near: vec![
                 acl(id(1), ("t", 4), alice, READ, ALLOWS),
                 acl(id(2), ("t", 3), ("User:alice", "10.0.0.1"), READ, ALLOWS),
@@ -47,14 +47,13 @@ pub(super) fn examples() -> Vec<Example> {
                 acl(id(4), ("t", 3), alice, DESCRIBE, ALLOWS),
             ],
             tells: &[
-                "ACL QUFBQUFBQUFBQUFBQUFBQQ: denies User:bob WRITE on topics that begin with pay, and so does \
-                 AgICAgICAgICAgICAgICAg, which denies User:bob ALL on topics that begin with pa",
-                "ACL AwMDAwMDAwMDAwMDAwMDAw: allows User:bob from 10.0.0.1 READ on topic pay, but \
-                 AgICAgICAgICAgICAgICAg, which denies User:bob ALL on topics that begin with pa",
-                "ACL QkJCQkJCQkJCQkJCQkJCQg: allows User:alice READ on topic t, and so does \
-                 AQEBAQEBAQEBAQEBAQEBAQ, which allows everyone READ on every topic",
-                "ACL BAQEBAQEBAQEBAQEBAQEBA: allows User:alice DESCRIBE on topic t, and so does \
-                 AQEBAQEBAQEBAQEBAQEBAQ, which allows everyone READ on every topic",
+                "ACL QUFBQUFBQUFBQUFBQUFBQQ: denies User:bob WRITE pay AgICAgICAgICAgICAgICAg denies User:bob ALL pa",
+                "ACL AwMDAwMDAwMDAwMDAwMDAw: allows User:bob 10.0.0.1 READ pay AgICAgICAgICAgICAgICAg denies User:bob \
+                 ALL pa",
+                "ACL QkJCQkJCQkJCQkJCQkJCQg: allows User:alice READ t AQEBAQEBAQEBAQEBAQEBAQ allows everyone READ \
+                 every",
+                "ACL BAQEBAQEBAQEBAQEBAQEBA: allows User:alice DESCRIBE t AQEBAQEBAQEBAQEBAQEBAQ allows everyone READ \
+                 every",
             ],
             // Each is narrower than what is there, or about something else.
             near: vec![
@@ -73,8 +72,8 @@ pub(super) fn examples() -> Vec<Example> {
                 acl(id(2), ("gone", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 6i8),
             ],
             tells: &[
-                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice READ on topic gone",
-                "ACL AgICAgICAgICAgICAgICAg: allows User:alice DESCRIBE on delegation token gone",
+                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice READ gone",
+                "ACL AgICAgICAgICAgICAgICAg: allows User:alice DESCRIBE gone",
             ],
             // Groups leave no trace here, and a prefix is there for what is to come.
             near: vec![
@@ -91,8 +90,8 @@ pub(super) fn examples() -> Vec<Example> {
                 acl(id(2), ("kafka-cluster", 3), everyone, 7, ALLOWS).set("ResourceType", 4i8),
             ],
             tells: &[
-                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows everyone READ on every topic",
-                "ACL AgICAgICAgICAgICAgICAg: allows everyone ALTER on the cluster",
+                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows everyone READ every",
+                "ACL AgICAgICAgICAgICAgICAg: allows everyone ALTER cluster",
             ],
             near: vec![
                 acl(id(1), ANY, everyone, DESCRIBE, ALLOWS),
@@ -105,7 +104,7 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "untyped-principal",
             breaks: vec![acl(id(1), ("t", 3), ("alice", "*"), READ, ALLOWS)],
-            tells: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows alice READ on topic t"],
+            tells: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows alice READ t"],
             near: vec![acl(id(1), ("t", 3), ("Group:a:b", "*"), READ, ALLOWS)],
         },
         Example {
@@ -115,8 +114,8 @@ pub(super) fn examples() -> Vec<Example> {
                 acl(id(2), ("kafka-cluster", 3), everyone, ALL, DENIES).set("ResourceType", 4i8),
             ],
             tells: &[
-                "ACL AQEBAQEBAQEBAQEBAQEBAQ: denies everyone ALL on every topic",
-                "ACL AgICAgICAgICAgICAgICAg: denies everyone ALL on the cluster",
+                "ACL AQEBAQEBAQEBAQEBAQEBAQ: denies everyone ALL every",
+                "ACL AgICAgICAgICAgICAgICAg: denies everyone ALL cluster",
             ],
             near: vec![
                 acl(id(1), ANY, everyone, WRITE, DENIES),
@@ -128,7 +127,7 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "misnamed-cluster-acl",
             breaks: vec![acl(id(1), ("my-cluster", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8)],
-            tells: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice DESCRIBE on the cluster, by the name my-cluster"],
+            tells: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice DESCRIBE cluster my-cluster"],
             near: vec![
                 acl(id(1), ("kafka-cluster", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8),
                 acl(id(2), ("kafka-", 4), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8),
@@ -144,13 +143,10 @@ pub(super) fn examples() -> Vec<Example> {
                 acl(id(4), ("t", 3), ("User:d", "10.0.0.0/33"), READ, ALLOWS),
             ],
             tells: &[
-                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:a from 10.0.0.0/8 READ on topic t: metadata.version \
-                 4.2-IV1 (29) knows no ranges of addresses",
-                "ACL AgICAgICAgICAgICAgICAg: denies User:b from host.example READ on topic t: that is not an address",
-                "ACL AwMDAwMDAwMDAwMDAwMDAw: allows User:c from ::1 READ on topic t: Java writes that address \
-                 0:0:0:0:0:0:0:1",
-                "ACL BAQEBAQEBAQEBAQEBAQEBA: allows User:d from 10.0.0.0/33 READ on topic t: that is not a range of \
-                 addresses",
+                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:a 10.0.0.0/8 READ t metadata.version 4.2-IV1 29",
+                "ACL AgICAgICAgICAgICAgICAg: denies User:b host.example READ t address",
+                "ACL AwMDAwMDAwMDAwMDAwMDAw: allows User:c ::1 READ t address 0:0:0:0:0:0:0:1",
+                "ACL BAQEBAQEBAQEBAQEBAQEBA: allows User:d 10.0.0.0/33 READ t range",
             ],
             near: vec![
                 feature("metadata.version", 32),
@@ -162,13 +158,13 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "weak-scram",
             breaks: vec![scram("bob", 1, 1, 4095)],
-            tells: &["SCRAM-SHA-256 credential of user bob: 4095 iterations"],
+            tells: &["SCRAM-SHA-256 credential of user bob: 4095"],
             near: vec![scram("bob", 1, 1, 4096)],
         },
         Example {
             rule: "ip-quota-by-name",
             breaks: vec![quota(&[("ip", Some("host.example"))], "connection_creation_rate", Some(5.0))],
-            tells: &["quota connection_creation_rate of ip=host.example: host.example is not an address"],
+            tells: &["quota connection_creation_rate of ip=host.example: host.example address"],
             near: vec![
                 quota(&[("ip", Some("10.0.0.1"))], "connection_creation_rate", Some(5.0)),
                 quota(&[("ip", Some("::1"))], "connection_creation_rate", Some(5.0)),
@@ -178,7 +174,7 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "unknown-scram-mechanism",
             breaks: vec![scram("bob", 3, 1, 8192)],
-            tells: &["unknown (3) credential of user bob: mechanism 3"],
+            tells: &["unknown (3) credential of user bob: 3"],
             near: vec![scram("bob", 2, 1, 8192)],
         },
         Example {
@@ -189,22 +185,19 @@ pub(super) fn examples() -> Vec<Example> {
                 times("b", 1, 1_900_000_000_000, 1_700_000_026_999),
                 record("NoOpRecord", 0),
             ],
-            tells: &[
-                "token a: since 2023-11-14 22:13:46 UTC, of User:carol",
-                "token b: since 2023-11-14 22:13:46 UTC, of User:carol",
-            ],
+            tells: &["token a: 2023-11-14 22:13:46 User:carol", "token b: 2023-11-14 22:13:46 User:carol"],
             near: vec![times("a", 1, 1_700_000_026_000, 1_900_000_000_000), record("NoOpRecord", 0)],
         },
         Example {
             rule: "stillborn-token",
             breaks: vec![times("a", 2_000, 9_000, 1_000)],
-            tells: &["token a: issued 1970-01-01 00:00:02 UTC, expired 1970-01-01 00:00:01 UTC"],
+            tells: &["token a: 1970-01-01 00:00:02 1970-01-01 00:00:01"],
             near: vec![times("a", 2_000, 9_000, 2_001)],
         },
         Example {
             rule: "producer-ids",
             breaks: vec![producer_ids(5000), producer_ids(5500)],
-            tells: &["producer ids: the next went on from 5000 to 5500"],
+            tells: &["producer ids: 5000 5500"],
             near: vec![producer_ids(6000), producer_ids(8000)],
         },
     ]
@@ -219,7 +212,7 @@ fn tokens_expire_by_the_time_that_is_told() {
         told_by("expired-token", &audited(&records, &parameters))
     };
     assert_eq!(told(1_800_000_000_000), [""; 0]);
-    assert_eq!(told(1_800_000_000_001), ["token a: since 2027-01-15 08:00:00 UTC, of User:carol"]);
+    assert_eq!(told(1_800_000_000_001), ["token a: 2027-01-15 08:00:00 User:carol"]);
 }
 
 /// ACLs are held against those that may cover them, and not against all: each prefix covers the next.

@@ -16,7 +16,7 @@ fn br_09_one_flipped_bit_costs_one_batch() {
     assert_eq!(lost.bytes, Some(169), "{}", case.says("size of the batch"));
     assert_eq!(lost.records, Some(2), "{}", case.says("records"));
     assert_eq!(lost.offsets, Some((Offset(6), Offset(7))), "{}", case.says("offsets"));
-    assert!(fault.kafka.as_deref().unwrap().contains("cuts the segment"), "{}", case.says("Kafka"));
+    assert!(fault.kafka.as_deref().unwrap().contains("truncates"), "{}", case.says("Kafka"));
     let trusted: Vec<_> = case.batches().iter().map(|b| b.1).collect();
     assert_eq!(trusted, [true, true, false, true, true, true], "{}", case.says("batches"));
     let batch = case.log.batches().nth(2).unwrap();

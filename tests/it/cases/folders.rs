@@ -200,7 +200,7 @@ fn br_05_one_segment_alone_is_told_as_such() {
         case.finds(Severity::Warning, &[missing, (Code::UnknownTopic, meets)]);
         let words = format!("history before offset {base} is missing");
         assert!(case.found(Severity::Warning)[0].summary.contains(&words), "{}", case.says(&words));
-        case.info_says(0, &["metadata.version not known"]);
+        case.info_says(0, &["metadata.version unknown"]);
     }
 }
 
@@ -247,7 +247,7 @@ fn br_08_which_checkpoint_covers_the_start() {
         "{}",
         a.says("which topic is not known")
     );
-    a.info_says(1, &["tate before offset 100 is unknown", "metadata.version not known"]);
+    a.info_says(1, &["tate before offset 100 is unknown", "metadata.version unknown"]);
 
     let b = Case::of("BR-08-log-starts-above-zero/b");
     b.finds(Severity::Error, &[(Code::StateBeforeUnknown, 100)]);

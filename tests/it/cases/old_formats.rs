@@ -71,5 +71,5 @@ fn br_21_records_that_were_withdrawn() {
     let level = case.field("/image/features/metadataVersion", "level");
     assert_eq!(level, Value::Null, "{}", case.says("no level 1 as if it were sound"));
     case.has_topics(&["audit", "orders"]);
-    case.info_says(0, &["metadata.version not known"]);
+    case.info_says(0, &["metadata.version unknown"]);
 }

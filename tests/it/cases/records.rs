@@ -65,7 +65,7 @@ fn br_24_record_types_of_a_fork() {
     let code = Code::UnknownRecordType;
     case.finds(Severity::Warning, &[(code, 6), (code, 7), (code, 8), (code, 9)]);
     case.finds(Severity::Error, &[]);
-    let types = ["101 version 0", "150 version 1", "150 version 1", "300 version 0"];
+    let types = ["101 (version 0)", "150 (version 1)", "150 (version 1)", "300 (version 0)"];
     for (problem, kind) in case.found(Severity::Warning).into_iter().zip(types) {
         assert!(problem.summary.contains(kind), "{}", case.says(kind));
     }

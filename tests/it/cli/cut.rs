@@ -45,7 +45,7 @@ pub(crate) fn cut(folder: &Path) {
 }
 
 pub(crate) const WORDS: [&str; 2] =
-    ["kraftlens: an input was cut while it was being read", "hint: try again with --no-mmap, or on a copy"];
+    ["kraftlens: a file was truncated while it was being read", "hint: try again with --no-mmap, or on a copy"];
 
 #[test]
 fn it_is_told_what_happened() {

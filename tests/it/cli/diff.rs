@@ -26,12 +26,12 @@ fn the_status_is_that_of_diff() {
     let (path, whole, damaged) = (sample(), arg(&whole), arg(&damaged));
     for (args, status, word) in [
         (vec![whole, whole], 0, ""),
-        (vec![whole, damaged], 2, "nothing differs in what could be read"),
+        (vec![whole, damaged], 2, "unreadable"),
         (vec![&path, damaged], 1, "error"),
         (vec![&path, "--from", "100", "--to", "200"], 1, ""),
         (vec![&path, "--from", "100", "--to", "200", "--only", "token"], 0, ""),
-        (vec![&path], 2, "a second PATH, or --from"),
-        (vec![&path, "--to", "100"], 2, "a second PATH, or --from"),
+        (vec![&path], 2, "--from"),
+        (vec![&path, "--to", "100"], 2, "--from"),
         (vec![&path, &path, "--at", "100"], 2, "'--at'"),
         (vec![&path, &path, "--only", "topcs"], 2, "did you mean topics"),
         (vec![&path, "no/such/path"], 2, "no/such/path"),
@@ -105,12 +105,12 @@ fn risks_come_by_danger_with_a_reason_each() {
         [
             "high risk",
             "! /image/topics/byName/doomed  deleted and created again",
-            "  ! another topic has the name now: what was in its 2 partitions is gone \
+            "  ! another topic has the name now: the data in its 2 partitions is gone \
              (topic-recreated)",
         ]
     );
     for reason in [
-        "- /quorum/voters/3003\n  ! no longer a voter: 2 of 2 voters decide now (voter-removed)\n",
+        "- /quorum/voters/3003\n  ! no longer a voter: 2 of 2 voters are now a majority (voter-removed)\n",
         "~ /image/topics/byName/orders/0\n  ! no leader, 3 before: nothing can be read or written \
          (partition-offline)\n  ! no replica is in sync, 3 before (isr-shrunk)\n",
         "~ /image/cluster/brokers/1\n  ! fenced after it shut down (broker-fenced)\n",

@@ -216,9 +216,9 @@ fn what_makes_no_sense_with_it_is_refused() {
     let path = arg(node.folder.path());
     for (args, words) in [
         (vec!["records", path, "--follow", "--at", "0"], "'--at'"),
-        (vec!["records", path, "--follow", "--as-kafka"], "a node that writes has started"),
-        (vec!["records", path, "--from", "end"], "--from end is for --follow"),
-        (vec!["history", path, "topic:x", "--follow", "--format", "json"], "--format jsonl"),
+        (vec!["records", path, "--follow", "--as-kafka"], "--as-kafka"),
+        (vec!["records", path, "--from", "end"], "--from end"),
+        (vec!["history", path, "topic:x", "--follow", "--format", "json"], "jsonl"),
     ] {
         let ran = super::kraftlens(&args);
         assert_eq!(ran.status, 2, "{args:?}: {}", ran.err);

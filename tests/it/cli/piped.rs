@@ -106,7 +106,7 @@ fn what_is_no_metadata_is_told() {
     let ended = piped(&["info", "-"], tar.chain(std::io::repeat(b'y')));
     assert_eq!(ended.status, 0, "{}", ended.err);
     let cut = piped(&["info", "-"], tar.get(..tar.len() / 2).unwrap());
-    assert!(cut.status > 0 && cut.err.contains("cut"), "{}{}", cut.out, cut.err);
+    assert!(cut.status > 0 && cut.err.contains("[bad-archive]"), "{}{}", cut.out, cut.err);
     // The files of the node may be whole.
     let cut = piped(&["info", "-", "-o", "json"], tar.get(..tar.len() / 2).unwrap());
     let cut: serde_json::Value = serde_json::from_str(&cut.out).unwrap();

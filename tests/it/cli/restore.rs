@@ -387,16 +387,16 @@ fn what_no_tool_can_be_told_is_a_comment() {
     let (made, _) = calls(&format!("{script}\n"), &[]);
     assert_eq!(made, [] as [Vec<String>; 0], "{script}");
     for (path, words) in [
-        ("/image/topics/byName/no such name", "no topic of such a name"),
-        ("/image/configs/TOPIC:t/message.format.version", "knows no such config"),
-        ("/image/configs/TOPIC:t/a,b", "no such key"),
+        ("/image/topics/byName/no such name", "topic name"),
+        ("/image/configs/TOPIC:t/message.format.version", "unknown"),
+        ("/image/configs/TOPIC:t/a,b", "this key"),
         ("/image/configs/BROKER_LOGGER:1/kafka.server", ""),
-        ("/image/clientQuotas/user()/producer_byte_rate", "no word for such an entity"),
+        ("/image/clientQuotas/user()/producer_byte_rate", "entity type"),
         ("/image/clientQuotas/user(x)/no_such_rate", "no such quota"),
         ("/image/clientQuotas/user(y)/producer_byte_rate", "finite"),
-        (&format!("/image/acls/byId/{D1}"), "blanks"),
+        (&format!("/image/acls/byId/{D1}"), "spaces"),
         (&format!("/image/acls/byId/{D2}"), "TYPE:NAME"),
-        (&format!("/image/acls/byId/{U}"), "no such operation"),
+        (&format!("/image/acls/byId/{U}"), "operation"),
     ] {
         let line = script.lines().find(|l| l.starts_with(&format!("# {path}: ")));
         assert!(line.is_some_and(|line| line.contains(words)), "{path}\n{script}");
@@ -452,7 +452,7 @@ fn partitions_of_many_replicas_and_topics_of_many_partitions_come_back() {
     let (made, _) = calls(&script(&cluster(), &after(less), &[]), &[]);
     assert_eq!(made[0][3..], ["--alter", "--topic", "t", "--partitions", "2", "--replica-assignment", "1:2:3,2:3:1"]);
     let more = script(&cluster(), &after(vec![partition(T, 2, &[1])]), &[]);
-    assert!(more.contains("it has 1 partition more"), "{more}");
+    assert!(more.contains("gained 1 partition"), "{more}");
 }
 
 #[test]

@@ -172,7 +172,7 @@ fn nodes_that_may_not_be_read_are_named_and_no_copy_is_the_best_without_them() {
     let words = joined(&compared.out);
     assert_eq!(compared.status, 2, "{words}");
     assert!(words.contains("node-3: permission denied"), "{words}");
-    assert!(words.contains("may go further"), "{words}");
+    assert!(words.contains("unreadable"), "{words}");
     let info = joined(&bound(&["info", arg(&path)]).out);
     assert!(info.contains("node-3: permission denied"), "{info}");
     // One that is left alone is not taken for the only one.
@@ -194,5 +194,5 @@ fn nothing_is_missing_where_a_log_dir_may_not_be_looked_into() {
     }
     assert!(ran.err.contains("d2: permission denied"), "{}", ran.err);
     let told = joined(&ran.out);
-    assert!(told.contains("meta.properties was not looked into"), "{told}");
+    assert!(told.contains("meta.properties was not read"), "{told}");
 }

@@ -125,14 +125,10 @@ fn planned_facts_can_be_read() {
                 "decommissioned since offset 4999 or before",
             ],
         ),
-        (vec!["info", "--all", arg(&marked.join("option-g"))], vec!["ranges open to 32767, yet not decommissioned"]),
+        (vec!["info", "--all", arg(&marked.join("option-g"))], vec!["ranges open to 32767, but not decommissioned"]),
         (
             vec!["info", "--all", arg(&marked.join("static-quorum-log"))],
-            vec![
-                "decommissioned since offset 12",
-                "3001, 3002 and 3003, as the last leader knew them",
-                "metadata.version 3.9-IV0 (21)",
-            ],
+            vec!["decommissioned since offset 12", "3001, 3002 and 3003, according", "metadata.version 3.9-IV0 (21)"],
         ),
         (
             vec!["ls", arg(&marked.join("option-a-and-g")), "/image/cluster/controllers"],

@@ -31,13 +31,13 @@ fn what_hinders_a_start_is_told_by_verify_and_first_by_info() {
         // The same, and 3 of the 5 records.
         ("checkpoint-cut", "Kafka silently loads what is there of 00000000000000000020-0000000001.checkpoint", ""),
         // IllegalArgumentException: Split operation is only permitted for segments with overflow.
-        ("segment-named-too-high", "he segment is named 10 and begins at offset 8", "name it 00000000000000000008.log"),
+        ("segment-named-too-high", "he segment is named 10 but begins at offset 8", "to 00000000000000000008.log"),
         ("checkpoint-of-later-epoch", "Kafka deletes the whole log", "move it away"),
-        ("quorum-state-empty", "uorum-state does not read: it is empty (0 bytes)", "move quorum-state away"),
-        ("epochs-short", "leader-epoch-checkpoint does not read", "elete leader-epoch-checkpoint"),
-        ("topic-id-empty", "partition.metadata does not read: it is empty (0 bytes)", "elete partition.metadata"),
+        ("quorum-state-empty", "uorum-state cannot be parsed: it is empty (0 bytes)", "move quorum-state away"),
+        ("epochs-short", "leader-epoch-checkpoint cannot be parsed", "elete leader-epoch-checkpoint"),
+        ("topic-id-empty", "partition.metadata cannot be parsed: it is empty (0 bytes)", "elete partition.metadata"),
         // Error: node ID not found.
-        ("identity-empty", "meta.properties does not read: it is empty (0 bytes)", "rite meta.properties again"),
+        ("identity-empty", "meta.properties cannot be parsed: it is empty (0 bytes)", "ecreate meta.properties"),
     ] {
         for command in ["verify", "info"] {
             let (_, all) = told(command, case);

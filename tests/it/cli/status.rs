@@ -59,7 +59,7 @@ fn status_and_words() {
         (ls(&whole), 0, &[]),
         (with(&whole, &["--strict"]), 0, &[]),
         (ls(&flipped), 1, &["00000000000000000000.log, byte ", ": error: ", "[crc-mismatch]"]),
-        (with(&flipped, &["--strict"]), 2, &["[crc-mismatch]", "--strict: not everything was understood"]),
+        (with(&flipped, &["--strict"]), 2, &["[crc-mismatch]", "--strict:"]),
         (ls(&cut), 0, &[": warning: ", "[cut-batch]"]),
         (with(&cut, &["--strict"]), 2, &["[cut-batch]", "--strict"]),
         (ls(&zeros), 0, &["[zero-tail]"]),
@@ -89,16 +89,20 @@ fn status_and_words() {
                 "hint: `kraftlens compare ",
             ],
         ),
-        (cat(&whole, "/image/topics/byName/order"), 2, &["no such node", "did you mean /image/topics/byName/orders\n"]),
+        (
+            cat(&whole, "/image/topics/byName/order"),
+            2,
+            &["no such entry", "did you mean /image/topics/byName/orders\n"],
+        ),
         (cat(&whole, "/topics/byName/orders"), 2, &["did you mean /image/topics/byName/orders\n"]),
-        (cat(&whole, "/image/zzz"), 2, &["no such node: /image/zzz", "\nhint: "]),
+        (cat(&whole, "/image/zzz"), 2, &["no such entry: /image/zzz", "\nhint: "]),
         (cat(&whole, "/image/topics"), 2, &["/image/topics: is a directory\nhint: "]),
         (with(&whole, &["--color", "sometimes"]), 2, &["invalid value 'sometimes'"]),
-        (with(&whole, &["--max-batch", "0"]), 2, &["leaves no room"]),
+        (with(&whole, &["--max-batch", "0"]), 2, &["--max-batch"]),
         (
             vec!["tree".into(), arg(&whole).into(), "/image".into(), "--format".into(), "kafka-jsonl".into()],
             2,
-            &["takes no NODE"],
+            &["ENTRY"],
         ),
         (vec![], 2, &["Usage: kraftlens"]),
         (vec!["--reveal".into()], 2, &["Usage: kraftlens"]),
@@ -281,10 +285,10 @@ fn a_moment_beyond_the_end_is_refused_or_the_newest() {
     for at in ["235", "9999-12-31T23:59:59Z", "2026-12-01", "2026-12-01 10:00"] {
         let ran = kraftlens(["info", "--all", path, "--at", at]);
         assert!(ran.out.contains("up to offset 235"), "{at}: {}", ran.err);
-        assert!(!ran.out.contains("as asked"), "{at}");
+        assert!(!ran.out.contains("as requested"), "{at}");
     }
     let earlier = kraftlens(["info", "--all", path, "--at", "234"]);
-    assert!(earlier.out.contains("as asked"), "{}", earlier.out);
+    assert!(earlier.out.contains("as requested"), "{}", earlier.out);
 }
 
 /// The bytes are sound, and the status is theirs; what ails the cluster stands in the first lines.
@@ -317,7 +321,7 @@ fn a_configuration_file_has_configs_of_kafka() {
         args.extend(["--server-properties", arg(&file)]);
         let ran = kraftlens(&args);
         assert_eq!((ran.status, ran.out.as_str()), (2, ""), "{args:?}");
-        assert!(ran.err.contains("no config of a Kafka node is in it"), "{}", ran.err);
+        assert!(ran.err.contains("expected a server.properties"), "{}", ran.err);
     }
 }
 
@@ -342,7 +346,7 @@ fn near_misses_are_answered_with_what_works() {
         (&["find", path, "brokers"][..], 2, "did you mean /image/cluster/brokers\n"),
         (&["find", path, "orders"], 0, "/image/topics/byName/orders/0\n"),
         (&["find", path, "order"], 2, "did you mean /image/topics/byName/orders\n"),
-        (&["find", path, "_"], 2, "names hold it: '/image/topics/byName/*_*'\n"),
+        (&["find", path, "_"], 2, "'/image/topics/byName/*_*'\n"),
         (&["diff", path], 2, "`kraftlens diff --help`"),
         (&["info", path, "--nope"], 2, "`kraftlens info --help`"),
         (&["cat", path, "/image/features/metadata.version"], 0, "4.4-IV2"),

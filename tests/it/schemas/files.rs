@@ -32,11 +32,7 @@ fn a_bad_schema_is_told_with_file_line_and_hint() {
         ("{\n  \"apiKey\": 1,,\n}", 2, "no JSON: "),
         ("{\n \"type\": \"metadata\", \"name\": \"A\"\n}", 1, "the key \"apiKey\" is missing"),
         (&TOPIC_SCHEMA.replace("uuid", "guid"), 7, "TopicRecord.TopicId has the type \"guid\""),
-        (
-            &TOPIC_SCHEMA.replace("\"entityType\"", "\"entitiType\""),
-            5,
-            "the key \"entitiType\" is not one of this notation",
-        ),
+        (&TOPIC_SCHEMA.replace("\"entityType\"", "\"entitiType\""), 5, "unknown key \"entitiType\""),
         (
             &TOPIC_SCHEMA.replace("\"flexibleVersions\": \"0+\"", "\"flexibleVersions\": \"none\""),
             3,

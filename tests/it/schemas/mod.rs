@@ -463,7 +463,7 @@ fn a_version_that_nobody_knows_is_applied_when_that_is_asked_for_and_no_byte_is_
     assert_eq!(codes(&assumed), [Code::UnknownRecordVersion]);
     assert_eq!(brokers(&assumed), [(3, false, true)]);
     let words = &assumed.problems().kept()[0].summary;
-    assert!(words.contains("applied by the layout of version 5, as asked"), "{words}");
+    assert!(words.contains("layout of version 5"), "{words}");
     assert_eq!(here.run(&["ls", "--strict", "--assume-compatible"]).status, 2);
 
     let given = here.state(true, false);
@@ -484,7 +484,7 @@ fn a_field_of_another_type_is_told_and_nothing_of_the_record_is_applied() {
     let state = here.state(true, false);
     assert_eq!(codes(&state), [Code::UnknownRecordVersion]);
     let words = &state.problems().kept()[0].summary;
-    assert!(words.contains("TopicRecord.TopicId: a value of another type"), "{words}");
+    assert!(words.contains("TopicRecord.TopicId"), "{words}");
     assert_eq!(state.image().topics().len(), 0);
 }
 

@@ -255,7 +255,7 @@ fn a_checkpoint_beyond_a_later_log_is_of_another_history() {
     folder.beside(&name(50, 1), written(1, TIME, &state()));
     let report = folder.report();
     let found =
-        report.problems.kept().iter().any(|f| f.code == Code::SnapshotMismatch && f.summary.contains("two histories"));
+        report.problems.kept().iter().any(|f| f.code == Code::SnapshotMismatch && f.summary.contains("diverged"));
     assert!(found, "{}", told(&report));
 }
 

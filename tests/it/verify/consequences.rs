@@ -57,7 +57,7 @@ fn what_follows_from_a_batch_that_is_left_out_points_to_it() {
     // A start cuts the log at the bad batch, so a controller does not come to the partition.
     assert_eq!(follow.rest_loads, None);
     let said = follow.kafka.as_deref().unwrap();
-    assert!(said.contains("does not come to it"), "{said}");
+    assert!(said.contains("never reaches"), "{said}");
     let does: Vec<_> = report.at_start.iter().map(|s| s.does).collect();
     assert_eq!(does, [Does::CutsLog]);
 }

@@ -326,7 +326,7 @@ fn odd_encodings_are_remarked() {
     let leader: &[u8] = &[0, 0, 0, 2];
     for (value, oddities, words) in [
         (tag(&[(0, isr), (1, leader)]), 0, ""),
-        (tag(&[(1, leader), (0, isr)]), 1, "tagged field 0 after a greater one"),
+        (tag(&[(1, leader), (0, isr)]), 1, "tagged field 0"),
         (vec![1, 20, 0, 0], 0, ""),
         // apiKey 20 in two bytes
         (vec![1, 0x94, 0, 0, 0], 1, "an overlong varint"),

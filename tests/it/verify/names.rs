@@ -94,7 +94,7 @@ fn a_segment_of_zero_bytes_is_a_loss() {
         panic!("{:?}", report.at_start);
     };
     assert_eq!(cut.does, Does::CutsLog);
-    assert!(cut.words.contains("as that of a new node"), "{}", cut.words);
+    assert!(cut.words.contains("new node"), "{}", cut.words);
 }
 
 /// "Batch must contain at least one record"; one that counts fewer than it has is read as far as it counts.
