@@ -73,8 +73,9 @@ parts! {
     Credentials "credentials"
     Replicas "replicas to move back"
     Leaders "who led"
-    LoweredFeatures "feature levels to lower"
     Voters "voters"
+    NewNodes "nodes that were not there"
+    LoweredFeatures "feature levels to lower"
     Lost "what cannot be restored"
 }
 

@@ -3,7 +3,7 @@
 use super::{Difference, Part, Restore, Step, Tool, former};
 use crate::diff::Action;
 use crate::image::KRAFT_VERSION;
-use crate::kafka::levels::{LevelText, METADATA_VERSION, downgrade_blocker};
+use crate::kafka::levels::{CONTROLLERS_UNREGISTER, LevelText, METADATA_VERSION, downgrade_blocker};
 use crate::model::Value;
 
 fn level(value: &Option<Value>) -> i16 {
@@ -48,11 +48,11 @@ impl Restore<'_> {
         match difference.action {
             Action::Added => {
                 self.note(
-                    Part::Nodes,
+                    Part::NewNodes,
                     difference,
                     "it is new: move its replicas away and stop it before you unregister it",
                 );
-                self.step(Part::Nodes, unregister("unregister", id));
+                self.step(Part::NewNodes, unregister("unregister", id));
             }
             Action::Removed => self.note(Part::Nodes, difference, "start it, and it registers itself"),
             _ => {
@@ -81,11 +81,15 @@ impl Restore<'_> {
         match difference.action {
             Action::Added => {
                 self.note(
-                    Part::Nodes,
+                    Part::NewNodes,
                     difference,
                     "it is new: stop it before you unregister it, which needs 4.4-IV2 (33)",
                 );
-                self.step(Part::Nodes, unregister("unregister-controller", id));
+                // Levels are raised before this step, and lowered after it.
+                let levels = [self.before, self.after].map(|image| image.features().metadata_version());
+                if levels.into_iter().flatten().any(|(level, _)| level >= CONTROLLERS_UNREGISTER) {
+                    self.step(Part::NewNodes, unregister("unregister-controller", id));
+                }
             }
             Action::Removed => self.note(Part::Nodes, difference, "start it, and it registers itself"),
             _ => {

@@ -224,10 +224,12 @@ fn every_kind_of_change_is_undone_by_the_tool_for_it() {
         ),
         (
             vec![broker(9, 3, 33, "a", &[]), controller(3009, 3, false)],
-            vec![
-                call("kafka-cluster.sh", "unregister @ --id 9"),
-                call("kafka-cluster.sh", "unregister-controller @ --id 3009"),
-            ],
+            // Controllers can be unregistered from level 33 on.
+            vec![call("kafka-cluster.sh", "unregister @ --id 9")],
+        ),
+        (
+            vec![feature("metadata.version", 33), controller(3009, 3, false)],
+            vec![call("kafka-cluster.sh", "unregister-controller @ --id 3009")],
         ),
         (
             vec![voters(&[(3000, 1, "c0"), (3001, 2, "c1"), (3002, 3, "c2"), (3003, 4, "c3")])],
