@@ -179,6 +179,8 @@ pub struct Cluster {
     pub live_voters: Option<Vec<i32>>,
     /// Whether a migration from ZooKeeper has begun and is not finished, or has left a broker behind.
     pub migrates: bool,
+    /// Brokers that are still in ZooKeeper mode although the migration is over.
+    pub left_behind: Vec<i32>,
 }
 
 impl Cluster {
@@ -214,7 +216,8 @@ impl Cluster {
             controllers,
             static_voters: static_voters(image, kraft_version, given),
             live_voters: quorum.voters().map(|set| set.voters.iter().map(|v| v.id.0).collect()),
-            migrates: migrates(image),
+            migrates: is_migrating(image) || !left_behind(image).is_empty(),
+            left_behind: left_behind(image),
         }
     }
 
@@ -362,13 +365,18 @@ fn newest_of(brokers: &BTreeMap<i32, Member>) -> Option<Release> {
     up.or_else(|| brokers.values().filter_map(release).max())
 }
 
-fn migrates(image: &Image) -> bool {
-    let is_open =
-        |state: i8| matches!(ZkMigrationState(state), ZkMigrationState::PRE_MIGRATION | ZkMigrationState::MIGRATION);
+fn is_migrating(image: &Image) -> bool {
+    let state = image.migration().map(|(state, _)| ZkMigrationState(state));
+    matches!(state, Some(ZkMigrationState::PRE_MIGRATION | ZkMigrationState::MIGRATION))
+}
+
+fn left_behind(image: &Image) -> Vec<i32> {
     let records = image.records();
-    let mut brokers = image.cluster().brokers().values().filter_map(|broker| records.broker(broker.registration));
-    image.migration().is_some_and(|(state, _)| is_open(state))
-        || brokers.any(|broker| broker.is_migrating_zk_broker.value())
+    let brokers = image.cluster().brokers().values().filter_map(|broker| records.broker(broker.registration));
+    brokers
+        .filter(|broker| broker.is_migrating_zk_broker.value() && !is_migrating(image))
+        .map(|broker| broker.broker_id)
+        .collect()
 }
 
 fn static_voters(image: &Image, kraft_version: i16, given: &Given) -> StaticVoters {

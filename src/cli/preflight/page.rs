@@ -123,6 +123,10 @@ impl Screen<'_> {
             return Some(self.words.condition(Condition::NoEffect));
         }
         answer.remedy.iter().flat_map(|remedy| &remedy.actions).find_map(|action| match action {
+            Action::FinishMigration if !self.preflight.cluster.left_behind.is_empty() => {
+                let left: Vec<Who> = self.preflight.cluster.left_behind.iter().map(|id| Who::Broker(*id)).collect();
+                Some(format!("the migration left {} in ZooKeeper mode, which Kafka 4.x does not have", named(&left)))
+            }
             Action::FinishMigration => {
                 Some("the migration from ZooKeeper is not finished, and Kafka 4.x cannot finish it".to_owned())
             }

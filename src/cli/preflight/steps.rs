@@ -56,6 +56,13 @@ impl Words<'_> {
                         Who::Controller(id) => (Task::UpgradeVoters, *id),
                     }
                 }
+                Action::FinishMigration if !self.cluster.left_behind.is_empty() => {
+                    let left = self.cluster.left_behind.iter();
+                    steps.extend(left.map(|id| {
+                        Step::Order(format!("restart broker {id} in KRaft mode, or unregister it if it is gone"))
+                    }));
+                    continue;
+                }
                 Action::FinishMigration => {
                     let words = "finish the migration from ZooKeeper on the current release: `kraftlens audit` shows \
                                  what is missing";
