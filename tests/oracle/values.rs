@@ -60,15 +60,11 @@ fn kafka_prints_the_same_of_every_value() {
 }
 
 /// What Kafka 4.4.0 does not know and kraftlens does: RegisterBrokerRecord above version 4, MirrorTopicStateChangeRecord,
-/// and the leader epoch of a PartitionChangeRecord, which damage may hide.
+/// and PartitionChangeRecord above version 2.
 fn is_draft(value: &[u8]) -> bool {
-    let has_epoch = || {
-        let record = decode_as_kafka(Schemas::builtin(), value);
-        record.map_or(true, |record| record_json(&record).contains("\"leaderEpoch\":"))
-    };
     matches!(value, [1, 0, version, ..] if *version > 4)
         || value.starts_with(&[1, 30])
-        || value.starts_with(&[1, 5]) && has_epoch()
+        || matches!(value, [1, 5, version, ..] if *version > 2)
 }
 
 fn value(random: &mut Random) -> Vec<u8> {
