@@ -152,7 +152,9 @@ impl Growth {
         }
         let usual = growth.passed().checked_div(i64::try_from(growth.batches).unwrap_or(0));
         let unusual = usual.unwrap_or(0).saturating_mul(Self::UNUSUAL);
-        let long = |s: &Silence| s.to.0.saturating_sub(s.from.0) >= unusual;
+        // One very long pause raises the average, and must not hide the shorter ones.
+        let are_rare = (growth.silences.len() as u64).saturating_mul(10) <= growth.batches;
+        let long = |s: &Silence| are_rare || s.to.0.saturating_sub(s.from.0) >= unusual;
         let idle = growth.no_ops().records > 0;
         growth.silences.retain(|silence| idle && long(silence));
         growth.steps = steps.finish();
@@ -219,11 +221,15 @@ impl Growth {
         self.span.map_or(0, |span| span.to.0.saturating_sub(span.from.0))
     }
 
-    /// Milliseconds in which somebody wrote: from the first batch to the last, without the silences.
+    /// Milliseconds from the first batch to the last, without the silences.
     pub fn written(&self) -> i64 {
-        let silent = self.silences.iter().map(|s| s.to.0.saturating_sub(s.from.0));
-        let silent = silent.fold(0, i64::saturating_add);
-        self.passed().saturating_sub(silent).max(0)
+        self.span.map_or(0, |span| self.uptime(span.from, span.to))
+    }
+
+    /// Milliseconds that the cluster ran between two times.
+    pub fn uptime(&self, from: Timestamp, to: Timestamp) -> i64 {
+        let silent = self.silences.iter().map(|s| s.to.min(to).0.saturating_sub(s.from.max(from).0).max(0));
+        silent.fold(to.0.saturating_sub(from.0), i64::saturating_sub).max(0)
     }
 
     /// Bytes that a day adds at the pace of the log so far, silences left out; nothing when less than a minute was

@@ -4,79 +4,61 @@ use super::{Context, Standing};
 use crate::error::Place;
 use crate::problem::{Code, Consequence, Problem, Problems, Severity};
 
-/// A code, the code of what causes it, and what is counted there.
-struct Link {
-    effect: &'static str,
-    cause: &'static str,
-    what: &'static str,
-    /// Whether it holds for these two.
-    holds: fn(&Context<'_>, &Problem, &Problem) -> bool,
-}
+/// Whether an effect follows from a cause.
+type Holds = fn(&Context<'_>, &Problem, &Problem) -> bool;
 
-const LINKS: &[Link] = &[
-    Link { effect: "unavailable-partition", cause: "unregistered-broker", what: "led by it", holds: is_led_by_nobody },
-    Link {
-        effect: "under-replicated-partition",
-        cause: "recovering-partition",
-        what: "out of sync",
-        holds: |_, effect, cause| has_all_of(cause, effect),
-    },
-    Link {
-        effect: "under-replicated-partition",
-        cause: "lost-directory",
-        what: "out of sync",
-        holds: |_, effect, cause| has_all_of(cause, effect),
-    },
-    Link {
-        effect: "under-replicated-partition",
-        cause: "removed-directory",
-        what: "out of sync",
-        holds: |_, effect, cause| has_all_of(cause, effect),
-    },
-    Link {
-        effect: "offline-partition",
-        cause: "lost-directory",
-        what: "offline",
-        holds: |_, effect, cause| has_all_of(cause, effect),
-    },
-    Link {
-        effect: "offline-partition",
-        cause: "removed-directory",
-        what: "offline",
-        holds: |_, effect, cause| has_all_of(cause, effect),
-    },
-    // Whatever keeps replicas from catching up does so for both.
-    Link {
-        effect: "under-replicated-partition",
-        cause: "under-min-isr",
-        what: "out of sync",
-        holds: |_, _, cause| cause.consequences.iter().all(|follows| follows.what != super::rules::FEW_REPLICAS),
-    },
+/// Effect, cause, and the label under which the cause counts its partitions.
+const LINKS: &[(&str, &str, Option<&str>, Holds)] = &[
+    ("failed-elections", "server-properties", None, |_, _, _| true),
+    ("unavailable-partition", "unregistered-broker", Some("led by it"), is_led_by_nobody),
+    ("under-replicated-partition", "recovering-partition", Some("out of sync"), has_all_of),
+    ("under-replicated-partition", "lost-directory", Some("out of sync"), has_all_of),
+    ("under-replicated-partition", "removed-directory", Some("out of sync"), has_all_of),
+    ("offline-partition", "lost-directory", Some("offline"), has_all_of),
+    ("offline-partition", "removed-directory", Some("offline"), has_all_of),
+    ("under-replicated-partition", "under-min-isr", Some("out of sync"), |_, _, cause| {
+        cause.consequences.iter().all(|follows| follows.what != super::rules::FEW_REPLICAS)
+    }),
+];
+
+/// Rules on things that change by the minute: a log without its end says nothing about them.
+const PASSING: [&str; 6] = [
+    "broker-down",
+    "offline-partition",
+    "under-min-isr",
+    "under-replicated-partition",
+    "stuck-shutdown",
+    "flapping-node",
 ];
 
 /// Joins problems with what causes them.
 pub(super) fn link(all: &mut [Problem], read: &Problems, context: &Context<'_>) {
-    for link in LINKS {
+    for &(effect, cause, what, holds) in LINKS {
         let find = |id: &str| all.iter().position(|problem| problem.code.as_str() == id && problem.because.is_none());
-        let (Some(at), Some(by)) = (find(link.effect), find(link.cause)) else { continue };
+        let (Some(at), Some(by)) = (find(effect), find(cause)) else { continue };
         let (Some(effect), Some(cause)) = (all.get(at), all.get(by)) else { continue };
-        if !(link.holds)(context, effect, cause) {
+        if !holds(context, effect, cause) {
             continue;
         }
         let found = effect.evidence.as_ref();
-        let counted = Consequence {
-            what: link.what,
+        let counted = what.map(|what| Consequence {
+            what,
             partitions: found.map_or(0, |found| found.count),
             first: found.and_then(|found| found.objects.first()).map(|first| first.object.clone()),
-        };
+        });
         let (place, why) = (cause.place.clone(), cause.summary.clone());
-        if let Some(cause) = all.get_mut(by)
+        if let (Some(cause), Some(counted)) = (all.get_mut(by), counted)
             && cause.consequences.iter().all(|known| known.what != counted.what)
         {
             cause.consequences.push(counted);
         }
         if let Some(effect) = all.get_mut(at) {
             follows(effect, place, why);
+        }
+    }
+    if let Some(end) = read.kept().iter().find(|problem| problem.code == Code::MissingEnd && problem.lost.is_some()) {
+        for problem in all.iter_mut().filter(|problem| PASSING.contains(&problem.code.as_str())) {
+            follows(problem, end.place.clone(), "this may have changed in the missing records".to_owned());
         }
     }
     // A record that no release writes at this level says what no controller decided.
@@ -106,7 +88,7 @@ fn is_led_by_nobody(context: &Context<'_>, effect: &Problem, _: &Problem) -> boo
 }
 
 /// Whether all partitions of an effect are among those of the cause, as far as they are named.
-fn has_all_of(cause: &Problem, effect: &Problem) -> bool {
+fn has_all_of(_: &Context<'_>, effect: &Problem, cause: &Problem) -> bool {
     let (Some(cause), Some(effect)) = (&cause.evidence, &effect.evidence) else { return false };
     effect.count <= cause.count
         && effect.objects.iter().all(|object| cause.objects.iter().any(|other| other.path == object.path))

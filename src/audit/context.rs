@@ -20,7 +20,7 @@ use crate::preflight::{Cluster, Given};
 use crate::problem::{Code, Problem, Problems};
 use crate::source::RecordRef;
 use crate::text::Utc;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
 /// What is told beside the log, and what is wanted.
@@ -109,6 +109,7 @@ pub struct Context<'a> {
     pub acls: Acls<'a>,
     members: OnceLock<Cluster>,
     growth: OnceLock<Growth>,
+    just_up: OnceLock<BTreeMap<i32, RecordRef>>,
 }
 
 impl<'a> Context<'a> {
@@ -135,6 +136,7 @@ impl<'a> Context<'a> {
             acls: Acls::default(),
             members: OnceLock::new(),
             growth: OnceLock::new(),
+            just_up: OnceLock::new(),
         }
     }
 
@@ -204,6 +206,25 @@ impl<'a> Context<'a> {
     /// How the log grew.
     pub fn growth(&self) -> &Growth {
         self.growth.get_or_init(|| Growth::of(self.log()))
+    }
+
+    /// Milliseconds that the cluster has run since a record was written. Time in which it was off does not count.
+    pub(super) fn age(&self, record: RecordRef) -> i64 {
+        self.log().origin(record).map_or(0, |origin| self.growth().uptime(origin.time, self.now))
+    }
+
+    /// Whether a record is less than two minutes old, which is too early to judge what follows from it.
+    pub(super) fn is_recent(&self, record: RecordRef) -> bool {
+        self.log().origin(record).is_some_and(|origin| !origin.in_checkpoint) && self.age(record) < 120_000
+    }
+
+    /// Whether a broker has just come up, and did so after a record was written.
+    pub(super) fn came_up_after(&self, broker: i32, record: RecordRef) -> bool {
+        let just_up = self.just_up.get_or_init(|| {
+            let brokers = self.image().cluster().brokers().values();
+            brokers.filter(|b| !b.fenced && self.is_recent(b.fenced_by)).map(|b| (b.id, b.fenced_by)).collect()
+        });
+        just_up.get(&broker).is_some_and(|up| *up > record)
     }
 
     pub(super) fn hits(&self, rule: &'static Rule) -> Violations<'a> {

@@ -110,10 +110,12 @@ impl Start {
         let known = start.cluster().controllers();
         let controllers: Vec<i32> =
             log.cluster().controllers().keys().copied().filter(|id| !known.contains_key(id)).collect();
+        let other = crate::verify::lost_object(replayed, newest);
         let what = match (lost, added, broker, controllers.as_slice()) {
             (Some(topic), ..) => format!("lacks topic {} ({}), which the log has", topic.name(), topic.id()),
             (_, Some(topic), ..) => format!("has topic {} ({}), which the log does not have", topic.name(), topic.id()),
             (.., Some(broker), _) => format!("lacks broker {broker}, which the log has"),
+            _ if other.is_some() => format!("lacks {}, which the log has", other.as_deref().unwrap_or_default()),
             (.., [one]) => format!("lacks controller {one}, which the log has"),
             (.., all @ [_, ..]) => format!("lacks controllers {}, which the log has", listed(all)),
             (None, None, None, []) => return Self::AsTheLog,
@@ -122,9 +124,10 @@ impl Start {
         let name = snapshot.path().file_name().unwrap_or_default().to_string_lossy();
         let place = Place::file(Arc::clone(snapshot.path()));
         let problem = Problem::new(Code::SnapshotDiffers, place, format!("{name} {what}"));
-        if lost.or(added).is_some() || broker.is_some() {
+        if lost.or(added).is_some() || broker.is_some() || other.is_some() {
             let problem = problem.kafka(match lost.or(added) {
                 Some(_) => "starts from the snapshot, and treats the partitions of missing topics as strays",
+                None if broker.is_none() => "silently starts without it",
                 None => "starts from the snapshot: brokers that it lacks have to register again",
             });
             let problem = problem.step(match added.is_none() {

@@ -40,6 +40,8 @@ pub enum Lacks {
     Down,
     /// Nobody reaches their brokers, which are registered at the address of another one.
     Address,
+    /// Their brokers have just started.
+    CatchingUp,
     /// Their brokers are up.
     Other,
 }
@@ -71,11 +73,13 @@ impl<'a> Case<'a> {
         *self.lacks.get_or_init(|| {
             let brokers = &self.context.brokers;
             if self.partition.is_offline() {
-                let Candidates { ready, awaited, unclean, .. } = self.candidates();
+                let Candidates { ready, awaited, unclean, last_known } = self.candidates();
                 let loses = !unclean.is_empty() && self.context.unclean.of_topic(self.topic);
                 let is_stuck = ready.is_empty() && !loses && self.eligible().is_none();
                 let is_away = |id: i32| brokers.standing(id) != Standing::Active;
                 let waits = match awaited.is_empty() {
+                    // Kafka elects the last known leader when it returns.
+                    true if last_known.is_some_and(is_away) => true,
                     true => unclean.is_empty() && self.view.replicas.iter().any(is_away),
                     false => awaited.into_iter().any(is_away),
                 };
@@ -88,6 +92,11 @@ impl<'a> Case<'a> {
             for id in self.missing().filter(|id| !is_away(*id)) {
                 match brokers.shares_address(id) {
                     true => lacks = Lacks::Address,
+                    false if self.context.came_up_after(id, self.topic.record()) => {
+                        if !self.missing().any(is_away) {
+                            lacks = Lacks::CatchingUp;
+                        }
+                    }
                     false => return Lacks::Other,
                 }
             }
@@ -307,7 +316,7 @@ fn pass_some<'a>(context: &Context<'a>, wanted: &[&'static Rule], topics: &[&'a 
                     offline.push((topic, partition));
                     down.offline = down.offline.saturating_add(u64::from(is_awaited));
                 }
-                Lacks::Nothing | Lacks::Other => {}
+                Lacks::Nothing | Lacks::CatchingUp | Lacks::Other => {}
             }
             if case.lacks() == Lacks::Down || is_awaited {
                 placed.wait(topic, &case);

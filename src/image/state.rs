@@ -215,6 +215,8 @@ impl<'a, O: Observer> Pass<'a, O> {
         if image.features().others().any(|(name, ..)| name.starts_with("confluent.")) {
             unapplied = Unapplied::default();
             problems.make_remarks(&[Code::UnknownRecordType, Code::UnknownRecordVersion, Code::UnknownTag]);
+            // It keeps its level in confluent.metadata.version.
+            problems.retain_codes(|code| !matches!(code, Code::UnsupportedLevel | Code::NoMetadataVersion));
         }
         let state = State { image, transactions, problems, checkpoint, log: tally, unapplied };
         (state, self.reader.observer)

@@ -22,7 +22,7 @@ use crate::image::State;
 use crate::log::{FileKind, Log, LogFile, Options, Trust};
 use crate::problem::{Code, Problem, Problems, Severity};
 pub use epochs::check_epochs;
-pub use replay::{Proof, Verdict, prove};
+pub use replay::{Proof, Verdict, lost_object, prove};
 pub use start::{Does, Step, hindrances};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -43,6 +43,8 @@ pub struct Report {
     pub at_start: Vec<Step>,
     /// What [`prove`] says of the snapshots, when it was asked.
     pub proofs: Vec<Proof>,
+    /// The state that the files lead to.
+    pub state: Option<State>,
 }
 
 /// One file, and how much of it was checked.
@@ -180,6 +182,7 @@ pub fn verify(path: &Path, options: &Options, watch: &mut dyn FnMut(Progress)) -
     }
     companion_files::check(&log, &mut report);
     report.at_start = start::steps(&log, &report.problems);
+    report.state = Some(state);
     Ok(report)
 }
 

@@ -248,3 +248,30 @@ fn problem(
          other",
     )
 }
+
+/// The first partition, config, ACL, quota or user that the log has and a snapshot has lost.
+pub fn lost_object(replayed: &State, loaded: &State) -> Option<String> {
+    let counts = |state: &State| {
+        let image = state.image();
+        [
+            image.topics().partition_count(),
+            image.configs().len(),
+            image.acls().len(),
+            image.quotas().len(),
+            image.scram().len(),
+        ]
+    };
+    if counts(replayed) == counts(loaded) {
+        return None;
+    }
+    let writer = Writer::of(replayed);
+    let mut find = |difference: Difference| {
+        let id = &difference.id;
+        let matters = matches!(id, Id::Partition(..) | Id::Config(..) | Id::Acl(_) | Id::Quota(..) | Id::Scram(..));
+        match matters && difference.action == Action::Removed && writer.cause(&difference).is_none() {
+            true => Err(id.words(id.topic_name(replayed.image()))),
+            false => Ok(()),
+        }
+    };
+    diff(replayed, loaded, &Selection::of_snapshot(), &mut find).err()
+}

@@ -23,6 +23,8 @@ pub(super) const RULE: Rule = Rule {
 const STARTING: i64 = 600_000;
 /// A cluster that was seen for a shorter time may just have been starting.
 const SEEN: i64 = 300_000;
+/// The default of broker.session.timeout.ms.
+const SESSION: i64 = 9000;
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let brokers = context.image().cluster().brokers().values();
@@ -34,7 +36,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             continue;
         }
         let starting = is_starting(context, broker);
-        expected &= starting || has_just_left(context, broker);
+        expected &= starting || is_restarting(context, broker);
         down.push((broker, placed, state(context, broker, starting)));
     }
     for (broker, placed, (is, state)) in &down {
@@ -50,7 +52,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     // Nothing tells whether a snapshot without a broker is of an outage or of a start.
     let unseen = |broker: &Broker| {
         let origin = context.log().origin(broker.fenced_by);
-        origin.is_some_and(|o| o.in_checkpoint && context.now().0.saturating_sub(o.time.0) < SEEN)
+        origin.is_some_and(|o| o.in_checkpoint && context.age(broker.fenced_by) < SEEN)
     };
     if expected || brokers.clone().all(|broker| broker.fenced && unseen(broker)) {
         hits.weigh(Severity::Info);
@@ -111,16 +113,24 @@ pub(super) fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
     let Some(registered) = origin(broker.registration) else {
         return false;
     };
-    !registered.in_checkpoint && context.now().0.saturating_sub(registered.time.0) < STARTING && {
+    !registered.in_checkpoint && context.age(broker.registration) < STARTING && {
         let fenced = origin(broker.fenced_by);
         fenced.is_none_or(|fenced| fenced.offset <= registered.offset)
     }
 }
 
-/// Whether somebody has just stopped it in order: it is being restarted, or the log ends while all are stopped.
-fn has_just_left(context: &Context<'_>, broker: &Broker) -> bool {
-    let fenced = context.log().origin(broker.fenced_by);
-    broker.in_controlled_shutdown && fenced.is_some_and(|o| context.now().0.saturating_sub(o.time.0) < SEEN)
+/// Whether it was fenced a moment ago as part of a restart, of itself or of the whole cluster.
+fn is_restarting(context: &Context<'_>, broker: &Broker) -> bool {
+    let cluster = context.image().cluster();
+    // A combined node registers as a controller first, and as a broker when its old session has expired.
+    let time = |record| context.log().origin(record).map_or(0, |origin| origin.time.0);
+    let is_back = cluster.controllers().get(&broker.id).is_some_and(|controller| {
+        context.is_recent(controller.registration)
+            && time(controller.registration).saturating_sub(time(broker.registration)) > SESSION
+    });
+    let mut up = cluster.brokers().values().filter(|other| !other.fenced).peekable();
+    let all_restarted = up.peek().is_some() && up.all(|other| context.came_up_after(other.id, broker.fenced_by));
+    context.age(broker.fenced_by) < SEEN && (broker.in_controlled_shutdown || is_back || all_restarted)
 }
 
 /// What partitions lack without it.

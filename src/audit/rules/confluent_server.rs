@@ -20,6 +20,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         let unknown = context.state.problems().counts().filter(|(code, ..)| *code == Code::UnknownRecordType);
         let unknown = unknown.fold(0u64, |sum, (.., count)| sum.saturating_add(count));
         let what = format!("{} of its own types", counted(Thousands(unknown), "record", "records"));
+        hits.headline("this cluster runs Confluent Server".to_owned());
         hits.add(&Id::Feature(name.clone()), at, what);
     }
 }

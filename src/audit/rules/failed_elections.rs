@@ -1,3 +1,4 @@
+use crate::activity::Shutdown;
 use crate::audit::{Check, Context, Rule, Violations};
 use crate::model::{Id, SideFile};
 use crate::problem::{RuleCode, Severity};
@@ -19,14 +20,23 @@ pub(super) const RULE: Rule = Rule {
 
 /// A voter that waits for the others to start fails more often than once.
 const MANY: i32 = 50;
+/// The last node to be stopped keeps trying for up to five minutes.
+const MANY_AFTER_A_STOP: i32 = 300;
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let Some(file) = &context.log().side_files().quorum_state else {
         return;
     };
-    let last = context.image().provenance().epoch.0.max(0);
+    if context.parameters.given.earlier {
+        return;
+    }
+    // The log may have lost its end.
+    let epochs = context.log().side_files().leader_epochs.iter().flat_map(|file| &file.entries);
+    let last = epochs.map(|(epoch, _)| epoch.0).fold(context.image().provenance().epoch.0.max(0), i32::max);
     let failed = file.leader_epoch.0.saturating_sub(last);
-    if file.leader_id.0 >= 0 || failed < MANY {
+    let many =
+        if Shutdown::of(context.log()).is_some_and(|stop| stop.is_in_order()) { MANY_AFTER_A_STOP } else { MANY };
+    if file.leader_id.0 >= 0 || failed < many {
         return;
     }
     let since = match last {

@@ -22,6 +22,9 @@ pub(super) const RULE: Rule = Rule {
 const NAMED: usize = 4;
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+    if !context.growth().flapping().any(|(_, flapping)| is_current(context, &flapping)) {
+        hits.weigh(Severity::Info);
+    }
     for (node, flapping) in context.growth().flapping() {
         let key = match node.role {
             Role::Broker => Id::Broker(node.id),
@@ -67,4 +70,18 @@ fn words(node: &Registrations, flapping: &Flapping) -> String {
         words.push_str(&format!("; several processes use this id: {}", of.join(", ")));
     }
     words
+}
+
+/// Whether it is still going on, and is more than somebody restarting a development cluster.
+fn is_current(context: &Context<'_>, flapping: &Flapping) -> bool {
+    let growth = context.growth();
+    let quiet = growth.uptime(flapping.last.time, context.now());
+    if flapping.returns > 0 {
+        return quiet < 86_400_000;
+    }
+    let offsets = flapping.first.offset..flapping.last.offset;
+    let elections = growth.elections.iter().filter(|election| offsets.contains(&election.offset)).count() as u64;
+    // A restart of the whole cluster brings an election each time.
+    let is_loop = elections < flapping.again || flapping.per_minute().is_some_and(|rate| rate >= 1.0);
+    is_loop && quiet < 600_000 && !growth.silences.iter().any(|silence| silence.after >= flapping.last.offset)
 }

@@ -32,8 +32,15 @@ const START: u64 = 60_000;
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let growth = context.growth();
-    let controllers = growth.registrations.iter().filter(|node| node.role == Role::Controller);
+    // Before 3.7 a combined node registers only as a broker.
+    let voters = context.image().quorum().voter_ids();
+    let controllers = growth
+        .registrations
+        .iter()
+        .filter(|node| node.role == Role::Controller || voters.iter().any(|id| id.0 == node.id));
     let mut starts: Vec<i64> = controllers.flat_map(|node| &node.all).map(|start| start.time.0).collect();
+    // A machine that wakes up elects a leader, too.
+    starts.extend(growth.silences.iter().map(|silence| silence.to.0));
     starts.sort_unstable();
     let alone = |election: &&Election| {
         let after = starts.partition_point(|start| *start < election.time.0);
@@ -46,6 +53,9 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         let (Some(first), Some(last)) = (run.first(), run.last()) else {
             continue;
         };
+        // The newest run decides. A single voter is elected each time it starts.
+        let is_over = growth.uptime(last.time, context.now()) > 86_400_000;
+        hits.weigh(if is_over || voters.len() == 1 { Severity::Info } else { Severity::Warning });
         let leaders: BTreeSet<i32> = run.iter().map(|election| election.leader.0).collect();
         let leaders: Vec<String> = leaders.iter().map(i32::to_string).collect();
         let what = format!(

@@ -43,8 +43,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
 
 /// Whether a broker has been down for long, and no partition waits for it.
 pub(super) fn is_gone(context: &Context<'_>, broker: &Broker, placed: &Placement<'_>) -> bool {
-    let since = || context.log().origin(broker.fenced_by).map_or(context.now(), |origin| origin.time);
-    broker.fenced && !placed.is_needed() && context.now().0.saturating_sub(since().0) >= LONG
+    broker.fenced && !placed.is_needed() && context.age(broker.fenced_by) >= LONG
 }
 
 /// What still hangs on it.

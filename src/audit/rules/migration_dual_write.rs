@@ -21,6 +21,13 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(|context, hits| {
         if !copied_nothing(context) {
             tell(context, hits, ZkMigrationState::MIGRATION);
+            hits.headline("the metadata was copied from ZooKeeper, but the migration is not finished".to_owned());
+            hits.advise();
+            hits.step(
+                "to go back",
+                "restart KRaft brokers in ZooKeeper mode, stop the controllers, delete /controller and /migration in \
+                 ZooKeeper, then restart the brokers without the migration settings",
+            );
         }
     }),
 };

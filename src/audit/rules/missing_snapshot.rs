@@ -41,7 +41,9 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let (mut bytes, mut batches) = (0u64, 0u64);
     // The longest time without a break: the interval begins anew with the process.
     let (mut passed, mut from, mut last) = (0i64, None, None);
-    let pauses: BTreeSet<Offset> = context.growth().silences.iter().map(|silence| silence.after).collect();
+    let mut pauses: BTreeSet<Offset> = context.growth().silences.iter().map(|silence| silence.after).collect();
+    let own = context.growth().registrations.iter().filter(|node| context.own.is_none_or(|(id, _)| id.0 == node.id));
+    pauses.extend(own.flat_map(|node| &node.all).map(|restart| restart.offset));
     for batch in after {
         let header = batch.header();
         bytes = bytes.saturating_add(header.length.into());

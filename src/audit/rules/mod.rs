@@ -90,6 +90,7 @@ mod unknown_scram_mechanism;
 mod unmatched_acl_host;
 mod unregistered_broker;
 mod unregistered_voter;
+mod unreplicated_offsets;
 mod unsupported_feature;
 mod untyped_principal;
 mod voter_kraft_version;
@@ -189,6 +190,7 @@ pub const RULES: &[&Rule] = &[
     &silent_quorum::RULE,
     &topic_name_collision::RULE,
     &reserved_topic::RULE,
+    &unreplicated_offsets::RULE,
     &at_min_isr::RULE,
     &not_preferred_leader::RULE,
     &reassigned_partition::RULE,
@@ -242,6 +244,7 @@ pub(super) const OF_SETTINGS: &[&Rule] = &[
     &stillborn_token::RULE,
     &topic_name_collision::RULE,
     &reserved_topic::RULE,
+    &unreplicated_offsets::RULE,
 ];
 
 /// Rules that conclude from what a state does not have: a registration, a topic, a voter, a feature.

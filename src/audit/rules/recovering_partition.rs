@@ -1,4 +1,5 @@
-use crate::audit::{Check, Rule};
+use crate::audit::{Check, Context, Rule};
+use crate::image::{Partition, Topic};
 use crate::problem::{RuleCode, Severity};
 
 /// A replica that may have what the leader lacks, and what to do with it.
@@ -18,8 +19,7 @@ pub(super) const RULE: Rule = Rule {
              history PATH partition:TOPIC-N` shows when it happened.",
     kafka: "LeaderRecoveryState, PartitionChangeBuilder, KIP-704",
     check: Check::Partitions {
-        // The only replica has all that there is.
-        breaks: |case| case.partition.is_recovering() && case.partition.replica_count() > 1,
+        breaks: |case| is_reported(case.context, case.topic, case.partition),
         tell: |case| {
             let leader = case.context.brokers.words([case.partition.leader().0]);
             (case.partition.leader_record(), format!("led by {leader} since the election"))
@@ -27,3 +27,10 @@ pub(super) const RULE: Rule = Rule {
         parts: &[(MISSES_ONE.0, |case| case.missing().any(|id| case.context.brokers.is_down(id)))],
     },
 };
+
+/// A single replica loses nothing. A leader that has just restarted may be the previous one: unclean-election checks that.
+pub(super) fn is_reported(context: &Context<'_>, topic: &Topic, partition: &Partition) -> bool {
+    partition.is_recovering()
+        && partition.replica_count() > 1
+        && !context.came_up_after(partition.leader().0, topic.record())
+}

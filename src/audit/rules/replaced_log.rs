@@ -20,6 +20,9 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         return;
     };
     if context.image().quorum().voter_ids().len() == 1 {
+        hits.headline(
+            "the log of the only voter ends before its own snapshot, so it was truncated or replaced".to_owned(),
+        );
         hits.add_file(checkpoint.path(), None, ahead.summary.clone());
     }
 }

@@ -2,6 +2,8 @@ use crate::audit::{Check, Context, Rule, Violations};
 use crate::ids::NodeId;
 use crate::log::{STATIC_VOTERS, ServerProperties};
 use crate::problem::{RuleCode, Severity};
+use std::collections::BTreeSet;
+use std::path::Path;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "server-properties", severity: Severity::Error },
@@ -20,7 +22,9 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     };
     let all = [
         identity(context, file),
-        roles(file),
+        roles(file).or_else(|| lost_role(context, file)),
+        metadata_dir(context, file),
+        log_dirs(context, file),
         no_voters(context, file),
         addresses(context, file),
         login(context, file),
@@ -58,7 +62,7 @@ fn identity(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
 fn roles(file: &ServerProperties) -> Option<Fault> {
     let voters = file.static_voters().ok().filter(|voters| !voters.is_empty())?;
     let node = node_id(file)?;
-    let leads = file.get("process.roles")?.split(',').any(|role| role.trim() == "controller");
+    let leads = list(file, "process.roles")?.contains(&"controller");
     match (leads, voters.contains(&node)) {
         (true, false) => Some(Fault {
             what: format!("process.roles has controller, but {STATIC_VOTERS} lacks node {node}: it refuses to start"),
@@ -101,11 +105,19 @@ fn no_voters(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
 
 /// Voters of a dynamic quorum look for each other at the addresses in the log.
 fn addresses(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
-    let voters = context.image().quorum().voters()?;
-    let listed = [file.get("controller.quorum.bootstrap.servers"), file.get("advertised.listeners")];
+    // A single voter needs nobody else, and brokers may bootstrap through any name.
+    let voters = context.image().quorum().voters().filter(|set| set.voters.len() > 1)?;
+    if list(file, "process.roles").is_some_and(|roles| !roles.contains(&"controller")) {
+        return None;
+    }
+    let listed =
+        ["controller.quorum.bootstrap.servers", STATIC_VOTERS, "advertised.listeners"].map(|key| file.get(key));
     let listed: Vec<String> = listed.into_iter().flatten().map(str::to_lowercase).collect();
     let hosts = || voters.voters.iter().flat_map(|voter| &voter.endpoints).map(|endpoint| &endpoint.host);
-    let is_known = |host: &str| listed.iter().any(|text| text.contains(&host.to_lowercase()));
+    let is_known = |host: &str| {
+        listed.iter().any(|text| text.contains(&host.to_lowercase()))
+            || file.get("listeners").is_some_and(|text| text.contains(host))
+    };
     if listed.is_empty() || hosts().next().is_none() || hosts().any(|host| is_known(host)) {
         return None;
     }
@@ -124,6 +136,12 @@ fn addresses(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
 /// Users are in the metadata log, which a controller reads once there is a leader.
 fn login(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
     let mechanism = file.get("sasl.mechanism.controller.protocol").filter(|value| value.trim().starts_with("SCRAM"))?;
+    let listener = list(file, "controller.listener.names").and_then(|names| names.first().copied());
+    let protocols = list(file, "listener.security.protocol.map").unwrap_or_default();
+    let mut protocols = protocols.iter().filter_map(|entry| entry.split_once(':'));
+    if protocols.any(|(name, protocol)| Some(name) == listener && !protocol.contains("SASL")) {
+        return None;
+    }
     let last = context.image().quorum().voter_ids().len();
     let listed = file.static_voters().map_or(0, |voters| voters.len());
     (last.max(listed) > 1).then(|| Fault {
@@ -132,5 +150,55 @@ fn login(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
              are in the metadata log"
         ),
         fix: "use SASL/PLAIN or TLS client certificates between controllers".to_owned(),
+    })
+}
+
+/// The entries of a comma-separated setting.
+fn list<'a>(file: &'a ServerProperties, key: &str) -> Option<Vec<&'a str>> {
+    Some(file.get(key)?.split(',').map(str::trim).filter(|entry| !entry.is_empty()).collect())
+}
+
+/// A role that the node has in the log but not in the file.
+fn lost_role(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
+    let (node, roles) = (node_id(file)?, list(file, "process.roles")?);
+    let needed = [
+        ("controller", "is a voter", context.image().quorum().voter_ids().contains(&NodeId(node))),
+        ("broker", "has replicas", context.placements.contains_key(&node)),
+    ];
+    let (role, why, _) = needed.into_iter().find(|(role, _, is_needed)| *is_needed && !roles.contains(role))?;
+    Some(Fault {
+        what: format!("node {node} {why}, but process.roles lacks {role}"),
+        fix: format!("add {role} to process.roles"),
+    })
+}
+
+/// The metadata log is in another log directory than the configured one. This may be a copy, so paths are matched by
+/// their last components.
+// Kafka: KafkaRaftServer.initializeLogDirs.
+fn metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
+    let dirs = list(file, "log.dirs").or_else(|| list(file, "log.dir"))?;
+    let configured = file.get("metadata.log.dir").map(str::trim).or(dirs.first().copied())?;
+    let folder = std::path::absolute(context.log().folder()?).ok()?;
+    let home = folder.parent()?;
+    let matched = |dir: &str| Path::new(dir).iter().rev().zip(home.iter().rev()).take_while(|(a, b)| a == b).count();
+    let actual = dirs.into_iter().max_by_key(|dir| matched(dir)).filter(|dir| matched(dir) > matched(configured))?;
+    Some(Fault {
+        what: format!(
+            "the metadata log is in {actual}, but the file expects it in {configured}: the node refuses to start"
+        ),
+        fix: format!("set metadata.log.dir={actual}"),
+    })
+}
+
+/// The file has fewer log directories than the broker keeps replicas in.
+fn log_dirs(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
+    let (image, node) = (context.image(), node_id(file)?);
+    let listed = list(file, "log.dirs").or_else(|| list(file, "log.dir"))?.len();
+    let views = image.topics().iter().flat_map(|topic| topic.partitions()).map(|partition| image.partition(partition));
+    let own = views.filter_map(|view| view.replicas.iter().zip(view.directories.iter()).find(|(id, _)| *id == node));
+    let used = own.map(|(_, dir)| dir).filter(|dir| !dir.is_reserved()).collect::<BTreeSet<_>>().len();
+    (used > listed).then(|| Fault {
+        what: format!("broker {node} has replicas in {used} log directories, but log.dirs lists {listed}"),
+        fix: "add the missing directories to log.dirs, or the broker recreates their replicas empty".to_owned(),
     })
 }

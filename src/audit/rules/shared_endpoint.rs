@@ -1,7 +1,7 @@
 use crate::audit::commands::server;
 use crate::audit::{Check, Context, Rule, Violations};
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{RuleCode, Severity, Step};
 use crate::source::RecordRef;
 use crate::text::listed;
 use std::collections::btree_map::Entry;
@@ -75,21 +75,29 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             there.extend([broker.id, other]);
         }
     }
-    of_brokers(context, &there.into_iter().collect::<Vec<_>>(), hits);
+    of_brokers(context, &there.iter().copied().collect::<Vec<_>>(), hits);
     let mut taken = Taken::default();
     if let Some(set) = image.quorum().voters() {
+        let mut shared = None;
         for voter in &set.voters {
             let addresses = voter.endpoints.iter();
             let addresses = addresses.map(|e| (e.host.to_string(), e.port));
             if let Some((address, other, _)) = taken.take((voter.id.0, set.record), addresses) {
                 let what = format!("at {address}, as voter {other}");
                 hits.add(&Id::Voter(voter.id.0), set.record, what);
-                let (id, own) = (voter.id, "advertised.listeners");
-                hits.step(None, format!("give controller {id} its own address in {own}, different from {other}"));
+                shared = Some(address);
             }
+        }
+        if let Some(address) = shared {
+            of_voters(&address, hits);
         }
         return;
     }
+    // A static quorum connects to the addresses in controller.quorum.voters, whatever its nodes register.
+    if !there.is_empty() {
+        return;
+    }
+    hits.weigh(Severity::Info);
     // In a static quorum only registrations tell. Those that left it may have had any address.
     let voters = image.quorum().voter_ids();
     for controller in image.cluster().controllers().values() {
@@ -104,8 +112,10 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             let since = context.since(since);
             let what = format!("at {address}, where controller {other} is registered {since}");
             hits.add(&Id::Controller(controller.id), controller.registration, what);
-            let (id, own) = (controller.id, "controller.quorum.voters");
-            hits.step(None, format!("give controller {id} its own address in {own}, different from {other}"));
+            hits.step(
+                None,
+                format!("if tools must reach controller {}, give it its own address in listeners", controller.id),
+            );
         }
     }
 }
@@ -129,4 +139,20 @@ fn of_brokers(context: &Context<'_>, ids: &[i32], hits: &mut Violations<'_>) {
             hits.step("if all are in use", apart);
         }
     }
+}
+
+/// Only a leader can change the voter set, so the first election has to work with the wrong address.
+// Checked with Kafka 4.4.0, with three voters at localhost:9093.
+fn of_voters(address: &str, hits: &mut Violations<'_>) {
+    hits.weigh(Severity::Error);
+    hits.step(
+        None,
+        "give each controller its own address in listeners and advertised.listeners, and restart them one at a time",
+    );
+    hits.step(
+        Step::LEADERLESS,
+        format!(
+            "on each controller, forward {address} to another controller until a leader has written the new addresses"
+        ),
+    );
 }

@@ -19,12 +19,7 @@ pub(super) const RULE: Rule = Rule {
 
 /// For how long a broker has been in controlled shutdown, in milliseconds; none when it is not in one.
 pub(super) fn lasts(context: &Context<'_>, broker: &Broker) -> Option<i64> {
-    if !broker.in_controlled_shutdown || broker.fenced {
-        return None;
-    }
-    let since = context.log().origin(broker.shutdown_by).map(|origin| origin.time);
-    let lasts = since.map(|since| context.now().0.saturating_sub(since.0));
-    Some(lasts.unwrap_or(0).max(0))
+    (broker.in_controlled_shutdown && !broker.fenced).then(|| context.age(broker.shutdown_by))
 }
 
 /// What a broker leads still, in words.

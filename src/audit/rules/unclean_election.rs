@@ -37,10 +37,10 @@ fn save(context: &Context<'_>, befallen: &Befallen) -> Option<String> {
 fn loses_nothing(context: &Context<'_>, befallen: &Befallen) -> bool {
     let Befallen { topic, before, after, .. } = befallen;
     let image = context.image();
-    let now = image.topics().by_id(*topic).and_then(|topic| topic.partition(after.id()));
+    let now = image.topics().by_id(*topic).and_then(|topic| Some((topic, topic.partition(after.id())?)));
     let view = image.partition(before);
     let last = view.last_known_elr;
-    now.is_some_and(|now| now.is_recovering() && now.replica_count() > 1)
+    now.is_some_and(|(topic, now)| super::recovering_partition::is_reported(context, topic, now))
         || before.replica_count() == 1
         || (view.isr.is_empty() && view.elr.is_empty() && last.len() == 1 && last.first() == Some(after.leader().0))
 }

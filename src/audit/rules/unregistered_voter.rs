@@ -24,6 +24,11 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     // A log that has just begun has no registrations yet.
     let register = level.is_some_and(|(level, _)| level >= levels::CONTROLLERS_REGISTER)
         && !image.cluster().controllers().is_empty();
+    if image.cluster().brokers().values().all(|broker| broker.fenced)
+        && level.is_some_and(|(_, set)| context.is_recent(set))
+    {
+        hits.weigh(Severity::Info);
+    }
     for voter in image.quorum().voter_ids() {
         if register && !image.cluster().controllers().contains_key(&voter.0) {
             let record = image.quorum().voters().map(|set| set.record);

@@ -208,7 +208,7 @@ fn a_shutdown_of_ten_minutes_is_stuck() {
     let told = |rule, after: i64| {
         let mut records: Vec<_> = (0..).zip(cluster()).collect();
         records.push((100, stop(1)));
-        records.push((100 + after, record("NoOpRecord", 0)));
+        records.push((100 + after, crate::made::feature("group.version", 1)));
         told_by(rule, &audited(&records, &Parameters::default()))
     };
     assert_eq!(told("stuck-shutdown", 599), [""; 0]);

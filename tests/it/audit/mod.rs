@@ -135,6 +135,7 @@ const APART: &[&str] = &[
     "frequent-elections",
     "skipped-migration",
     "reserved-topic",
+    "unreplicated-offsets",
     "stuck-shutdown",
     "replaced-voter-directory",
     "removed-controller",

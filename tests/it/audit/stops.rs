@@ -172,3 +172,40 @@ fn a_broker_that_never_came_up_is_not_called_down_since() {
     // It may still come.
     assert_eq!(words(&[registers(900), later(1000)]), None);
 }
+
+#[test]
+fn a_broker_gets_two_minutes_to_catch_up() {
+    let back = [(900, leads(0, 1, &[1, 3])), (900, fenced(2)), (1000, changed(2).set("Fenced", -1i8))];
+    let until = |second| told(&[&back[..], &[(second, feature("group.version", 1))]].concat()).1;
+    assert_eq!(until(1030), []);
+    assert_eq!(until(1200), [(Warning, "under-replicated-partition")]);
+}
+
+#[test]
+fn restarts_that_are_over_are_no_problem() {
+    let restarts: Vec<_> = (1..7).map(|n| (n * 30, up(2))).collect();
+    let until = |second| told(&[&restarts[..], &[(second, feature("group.version", 1))]].concat()).1;
+    assert_eq!(until(200), [(Warning, "flapping-node")]);
+    assert_eq!(until(4000), []);
+}
+
+#[test]
+fn offsets_on_a_single_broker_are_a_warning() {
+    let on = |replicas| told(&[(1, topic("__consumer_offsets", U)), (1, placed(U, 0, replicas))]).1;
+    assert_eq!(on(&[1]), [(Warning, "unreplicated-offsets")]);
+    assert_eq!(on(&[1, 2]), []);
+}
+
+#[test]
+fn features_of_confluent_server_are_no_problem() {
+    assert_eq!(after(&[(1, feature("confluent.metadata.version", 120))]).read.count(Warning), 0);
+    assert_eq!(after(&[(1, feature("vendor.version", 120))]).read.count(Warning), 1);
+}
+
+#[test]
+fn voters_at_one_address_get_a_step_that_needs_no_leader() {
+    let same = voters(&[(10, 10, "localhost"), (11, 11, "localhost"), (12, 12, "localhost")]);
+    let problem = Diagnosis::of(&after(&[(1, same)])).problems.remove(0).problem;
+    assert_eq!((problem.severity, problem.code.as_str()), (Error, "shared-endpoint"));
+    assert!(problem.steps.iter().any(|step| step.when == Some(kraftlens::problem::Step::LEADERLESS)));
+}

@@ -1,0 +1,44 @@
+use crate::audit::{Check, Context, Rule, Violations};
+use crate::image::Topic;
+use crate::model::Id;
+use crate::problem::{RuleCode, Severity};
+use crate::text::listed;
+use std::collections::BTreeSet;
+
+pub(super) const RULE: Rule = Rule {
+    code: RuleCode { id: "unreplicated-offsets", severity: Severity::Warning },
+    title: "Internal topics with a single replica",
+    says: ["topic has only one replica", "topics have only one replica"],
+    meaning: "Consumer groups and transactions stop while the broker with their partition is down, however well the other \
+              topics are replicated. This is a warning if other topics are replicated and one broker holds all \
+              partitions. Clusters with a single broker are not checked.",
+    advice: "Add replicas with kafka-reassign-partitions.sh. Changing offsets.topic.replication.factor does not affect \
+             an existing topic.",
+    kafka: "offsets.topic.replication.factor, transaction.state.log.replication.factor",
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+    let image = context.image();
+    if image.cluster().brokers().len() < 2 {
+        return;
+    }
+    let is_replicated = |topic: &Topic| topic.partitions().iter().any(|partition| partition.replica_count() > 1);
+    let internal = ["__consumer_offsets", "__transaction_state"].map(|name| image.topics().by_name(name));
+    hits.weigh(Severity::Info);
+    for topic in internal.into_iter().flatten().filter(|topic| !is_replicated(topic)) {
+        let homes: BTreeSet<i32> =
+            topic.partitions().iter().filter_map(|p| image.partition(p).replicas.first()).collect();
+        let what = match Vec::from_iter(homes).as_slice() {
+            [] => continue,
+            [home] => {
+                if image.topics().iter().any(|other| is_replicated(other)) {
+                    hits.weigh(Severity::Warning);
+                }
+                format!("its clients stop whenever broker {home} is down")
+            }
+            homes => format!("some of its clients stop whenever one of brokers {} is down", listed(homes)),
+        };
+        hits.add(&Id::Topic(topic.id()), topic.record(), what);
+    }
+}
