@@ -100,6 +100,8 @@ impl Step {
     pub const LED: &'static str = "the others have a leader";
     /// Whoever starts now takes part in the election.
     pub const LEADERLESS: &'static str = "no leader yet";
+    /// The step needs a leader, and there is none now.
+    pub const ELECTED: &'static str = "once there is a leader";
     /// What is not here is nowhere.
     pub const ALONE: &'static str = "this is the only copy";
 }

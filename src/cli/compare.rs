@@ -19,7 +19,7 @@ use std::path::PathBuf;
 /// Show whether copies of a log agree, and which one to keep
 ///
 /// Give the metadata of several nodes, or backups. Include all voters, because the files do not record what was
-/// committed. Exits with 1 if copies diverge; a copy that only lags is fine.
+/// committed. Exits with 1 if copies diverge or cannot safely be started; a copy that only lags is fine.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -101,7 +101,7 @@ pub(crate) fn run(args: &CompareArgs, common: &Common, console: &mut Console<'_>
         return Err(usage(format!("{words}; compare needs at least two")));
     }
     let (paths, states): (Vec<String>, Vec<State>) = found.into_values().unzip();
-    let report = Comparison::of(&paths, &states, &common.options(), common.reveal, !unread.is_empty());
+    let report = Comparison::of(&paths, &states, &common.options(), common.reveal, !unread.is_empty()).audited(&states);
     match args.format {
         CompareFormat::Json => {
             let document = Document {
@@ -121,7 +121,8 @@ pub(crate) fn run(args: &CompareArgs, common: &Common, console: &mut Console<'_>
         }
     }
     outcome.negative =
-        matches!(report.verdict, "several-clusters" | "uncommitted-tail" | "snapshots-differ" | "split-brain");
+        matches!(report.verdict, "several-clusters" | "uncommitted-tail" | "snapshots-differ" | "split-brain")
+            || report.clusters.iter().any(|cluster| cluster.answer.is_bad());
     Ok(outcome)
 }
 

@@ -13,6 +13,7 @@ mod fork;
 mod lineage;
 mod overlap;
 
+use crate::activity::Shutdown;
 pub use checkpoints::Unequal;
 pub use election::Election;
 use election::Votes;
@@ -21,7 +22,7 @@ pub use lineage::{Namesakes, Relation};
 pub use overlap::{Difference, Overlap};
 
 use crate::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
-use crate::image::State;
+use crate::image::{DecodedRecord, State};
 use crate::log::{Log, Options};
 use crate::problem::{Code, Severity};
 use crate::text::counted;
@@ -286,7 +287,14 @@ impl<'a> Copy<'a> {
         match (quorum.voters(), quorum.leaders().last()) {
             (Some(set), _) => set.voters.iter().map(|voter| voter.id).collect(),
             (None, Some(leader)) => leader.voters.iter().copied().collect(),
-            (None, None) => BTreeSet::new(),
+            (None, None) => self
+                .log
+                .side_files()
+                .quorum_state
+                .iter()
+                .flat_map(|file| file.current_voters.iter().flatten())
+                .copied()
+                .collect(),
         }
     }
 }
@@ -595,8 +603,13 @@ fn at_stake(best: usize, members: &[usize], copies: &[Copy<'_>]) -> Option<AtSta
     let empty: Vec<NodeId> = nodes(&|copy| copy.end == Offset(0)).difference(&holders).copied().collect();
     let ends = members.iter().filter_map(|at| copies.get(*at)).map(|copy| copy.kept);
     let from = ends.filter(|end| *end < best.kept).max()?;
-    // A few idle records more are on some node after every stop.
-    let is_lost = !empty.is_empty() || changes_from(best.log, from) > 0;
+    // After every stop the last node has a few records more: idle ones, and those of its own shutdown.
+    let is_damaged = members.iter().filter_map(|at| copies.get(*at)).any(|copy| copy.errors > 0);
+    let is_stop = !is_damaged && Shutdown::of(best.log).is_some_and(|stop| stop.begin <= from);
+    let matters = |record: &crate::log::Record<'_>| {
+        !(is_stop && DecodedRecord::of(best.log, record).record().is_some_and(|record| Shutdown::writes(&record)))
+    };
+    let is_lost = !empty.is_empty() || changes(best.log, from).any(|record| matters(&record));
     is_lost.then(|| AtStake { from, to: best.kept.plus(-1), holders: holders.into_iter().collect(), without, empty })
 }
 
@@ -613,13 +626,14 @@ fn unseen(election: &Election, members: &[usize], copies: &[Copy<'_>]) -> Option
 
 /// How many records from an offset on change something: leader changes and idle records do not.
 pub fn changes_from(log: &Log, from: Offset) -> usize {
-    let tail = log.batches().rev().take_while(|batch| batch.header().next_offset() > from);
+    changes(log, from).count()
+}
+
+fn changes(log: &Log, from: Offset) -> impl Iterator<Item = crate::log::Record<'_>> {
+    let tail = log.batches().rev().take_while(move |batch| batch.header().next_offset() > from);
     let tail = tail.filter(|batch| !batch.in_checkpoint() && !batch.header().is_control());
-    let changes = |batch: crate::log::Batch<'_>| {
-        let records = batch.records().map_while(std::result::Result::ok);
-        records.filter(|record| !is_idle(record) && record.offset() >= from).count()
-    };
-    tail.map(changes).fold(0, usize::saturating_add)
+    let records = tail.flat_map(|batch| batch.records().map_while(std::result::Result::ok));
+    records.filter(move |record| !is_idle(record) && record.offset() >= from)
 }
 
 fn is_idle(record: &crate::log::Record<'_>) -> bool {

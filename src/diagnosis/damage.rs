@@ -1,8 +1,11 @@
 //! What helps where a copy of the log is damaged. What loses nothing comes first, and no voter is told to start empty
 //! while nobody leads: it would vote for a leader that lacks records.
 
+use crate::ids::Offset;
 use crate::image::Image;
+use crate::log::Log;
 use crate::problem::{Code, Problem, Severity, Step};
+use crate::text::shell_word;
 use std::path::Path;
 
 /// Adds what the other nodes can do, drops what needs them where there are none, and says what helps in general where
@@ -18,22 +21,53 @@ pub(super) fn complete(problems: &mut [Problem], image: &Image) {
     let is_voter = own.is_none_or(|own| voters.is_empty() || voters.contains(&own));
     let is_alone = is_voter && voters.len() == 1;
     if let Some(folder) = image.log().folder() {
-        of_damage(problems, folder, (is_voter, is_alone));
+        of_damage(problems, image.log(), folder, (is_voter, is_alone));
     }
-    fill(problems, is_alone);
+    problems.iter_mut().for_each(|problem| fill(problem, is_alone));
 }
 
 /// What the other nodes can do for a damaged copy.
-fn of_damage(problems: &mut [Problem], folder: &Path, (is_voter, is_alone): (bool, bool)) {
+fn of_damage(problems: &mut [Problem], log: &Log, folder: &Path, (is_voter, is_alone): (bool, bool)) {
     let folder = folder.display();
     for problem in problems {
         let has_own = problem.steps.iter().any(|step| step.when.is_none());
-        if problem.code == Code::MissingEnd && !has_own {
-            let what = "look for a complete copy: this one may have been made without its *.log files".to_owned();
+        let left_out = match problem.code {
+            Code::MissingEnd if !has_own => Some("its *.log files"),
+            Code::StateBeforeUnknown if problem.steps.is_empty() => {
+                Some("its snapshots, which only Kafka's user may read")
+            }
+            _ => None,
+        };
+        if let Some(files) = left_out {
+            let what =
+                format!("look for a complete copy before the node starts: this one may have been made without {files}");
             problem.steps.push(Step { when: None, what });
         }
+        let stops =
+            problem.rest_loads.is_some() && problem.severity == Severity::Error && !problem.code.is_unread_record();
+        if stops
+            && problem.steps.is_empty()
+            && problem.because.is_none()
+            && let Some((_, steps)) = cut_before(log, problem)
+        {
+            problem.steps.push(Step { when: None, what: format!("save a copy of {folder}") });
+            if !is_alone {
+                let what = "check with `kraftlens compare` whether another controller has a log without this record"
+                    .to_owned();
+                problem.steps.push(Step { when: None, what });
+            }
+            let when = (!is_alone).then_some("if all have it");
+            problem.steps.extend(steps.map(|what| Step { when, what }));
+        }
+        if problem.code == Code::SnapshotInsideBatch && problem.severity == Severity::Error {
+            let what = format!(
+                "save a copy of {folder}, then move its *.log files away: everything from offset {} on is lost",
+                log.apply_from()
+            );
+            problem.steps.push(Step { when: Some(Step::ALONE), what });
+        }
         if problem.severity == Severity::Error && can_be_copied(problem.code) && !has_own {
-            let is_cut = problem.kafka.as_ref().is_some_and(|kafka| kafka.starts_with("cuts"));
+            let is_cut = problem.lost.is_some() && log.kafka_cut().is_some_and(|cut| cut.place == problem.place);
             if is_cut && !is_voter {
                 problem.severity = Severity::Warning;
                 problem.kafka = Some("truncates the log there, and copies the rest from the leader again".to_owned());
@@ -65,14 +99,35 @@ fn of_damage(problems: &mut [Problem], folder: &Path, (is_voter, is_alone): (boo
     }
 }
 
-fn fill(problems: &mut [Problem], is_alone: bool) {
-    let bare = problems.iter_mut().filter(|problem| problem.severity > Severity::Info && problem.steps.is_empty());
-    for problem in bare {
-        let Some(help) = problem.code.help() else { continue };
+/// Gives the general advice for its code to a problem that has no steps of its own.
+pub(super) fn fill(problem: &mut Problem, is_alone: bool) {
+    if problem.severity > Severity::Info
+        && problem.steps.is_empty()
+        && let Some(help) = problem.code.help()
+    {
         let advice = if is_alone { help.advice.to_owned() } else { help.all_advice() };
         let sentences = advice.split_inclusive(". ").map(str::trim_end);
         problem.steps = sentences.map(|what| Step { when: None, what: what.to_owned() }).collect();
     }
+}
+
+/// How to truncate a log before the batch with a record that stops controllers, and the last offset that is left.
+// Checked with Kafka 4.4.0: three voters with such a log elect a leader and keep everything before the batch.
+pub fn cut_before(log: &Log, problem: &Problem) -> Option<(Offset, [String; 2])> {
+    let file = log.segments().iter().find(|file| Some(file.path()) == problem.place.file.as_ref())?;
+    let offset = problem.place.offset.filter(|offset| *offset >= log.apply_from())?;
+    let before = log.batches_of(file).take_while(|batch| batch.header().last_offset() < offset).last()?;
+    let end = before.header().last_offset();
+    let (path, name) = (file.path().to_string_lossy(), file.path().file_name()?.display());
+    let carve = format!(
+        "make a log that ends before the record: `kraftlens carve {} --to {end} --out cut/`",
+        shell_word(&path)
+    );
+    let replace = format!(
+        "with all nodes stopped, put it in place of {name} on each, and move later segments and snapshots away. Everything \
+         after offset {end} is lost, including topics created since"
+    );
+    Some((end, [carve, replace]))
 }
 
 /// Whether another node has what is wrong here: damage of files, not what the leader wrote.
@@ -96,6 +151,7 @@ fn can_be_copied(code: Code) -> bool {
             | Code::HollowSnapshot
             | Code::StateBeforeUnknown
             | Code::SnapshotMismatch
+            | Code::SnapshotInsideBatch
             | Code::MissingEnd
             | Code::UnreadableFile
     )

@@ -1,10 +1,12 @@
 //! The log directories beside a metadata log: what `disks` finds there is wrong for every command.
 
+use super::{Cause, Diagnosis};
 use crate::audit::{self, Audit, Effort, Parameters};
+use crate::error::Place;
 use crate::ids::{Offset, Uuid};
 use crate::image::{Progress, State};
-use crate::log::{Base, Log};
-use crate::log_dirs::{Found, Known, LogDir, TopicId, log_dirs, missing, survey};
+use crate::log::{Base, FileKind, Log};
+use crate::log_dirs::{Disks, Found, Known, LogDir, TopicId, log_dirs, missing, survey};
 use crate::problem::{Code, Problem, Problems, Severity};
 use crate::source::EntryKind;
 use std::path::{Path, PathBuf};
@@ -16,10 +18,38 @@ pub fn look(log: &Arc<Log>, parameters: &Parameters, effort: Effort, progress: &
     let mut audit = audit::look(log, parameters, effort, progress)?;
     // What is on the disks now says nothing of an earlier moment.
     if !parameters.given.earlier {
-        let found = on_disks(&audit, &of_node(log));
+        let mut found = on_disks(&audit, &of_node(log));
+        found.extend(older_snapshots(log).collect());
         audit.add_beside(&found, parameters);
     }
+    // One remark covers all records of Confluent Server.
+    if audit.ruled.iter().any(|problem| problem.code.as_str() == "confluent-server") {
+        audit.read.retain_codes(|code| {
+            !matches!(code, Code::UnknownRecordType | Code::UnknownRecordVersion | Code::UnknownTag)
+        });
+    }
     Some(audit)
+}
+
+/// The problem that `info` names first, for commands that check only a part and found nothing there.
+pub fn first_problem(log: &Arc<Log>) -> Option<Cause> {
+    let audit = Effort::First.takes(log).then(|| look(log, &Parameters::default(), Effort::First, &()))??;
+    Diagnosis::of(&audit).problems.into_iter().next()
+}
+
+/// Checks log directories against the metadata.
+pub fn judge_disks(dirs: Vec<LogDir>, known: Option<&Known>, node: Option<i32>) -> Disks {
+    // A node that never started has no state to compare with.
+    let has_state = |known: &&Known| known.state.image().provenance().offset >= Offset(0) || known.missing().is_some();
+    let is_metadata = matches!(dirs.as_slice(), [one] if one.metadata.is_some() && one.folders.is_empty());
+    let mut disks = survey(dirs, known.filter(has_state), node);
+    if is_metadata {
+        // A copy of only the metadata says nothing about the rest of the node.
+        disks.problems.retain_codes(|code| code != Code::AbsentDirectory);
+        disks.problems.make_remarks(&[Code::MissingReplica, Code::UnregisteredDirectory]);
+    }
+    disks.problems.edit(|problem| super::damage::fill(problem, false));
+    disks
 }
 
 /// The log directories of the node whose log this is: the one with the log, and of those below the path, or else beside
@@ -83,8 +113,25 @@ fn on_disks(audit: &Audit, dirs: &[LogDir]) -> Problems {
     let state = audit.shown();
     let Some(own) = dirs.first() else { return Problems::default() };
     let known = known(state, dirs);
-    let disks = survey(dirs.to_vec(), known.as_ref(), own.node());
+    let disks = judge_disks(dirs.to_vec(), Some(&known), own.node());
     let mut found = disks.problems;
+    let has_data = dirs.iter().flat_map(|dir| &dir.folders).any(|found| matches!(found.topic_id, TopicId::Of(_)));
+    let is_zookeeper = own.properties().is_some_and(|file| file.version == 0);
+    if has_data && !is_zookeeper && state.image().provenance().offset < Offset(0) && known.missing().is_none() {
+        let problem = Problem::new(
+            Code::MissingEnd,
+            Place::file(&*own.path),
+            "this log directory has partitions, but no metadata log",
+        );
+        let log = state.image().log();
+        let mut others = beside(log, &own.path).into_iter().filter_map(|dir| LogDir::read(&dir, log.options()).ok());
+        found.push(match others.find(|dir| dir.metadata.is_some() && dir.node() == own.node() && dir.id() != own.id()) {
+Some(dir) => problem.severity(Severity::Warning).step(format!("check {}, which has the log of this node", dir.path.display())),
+None => problem
+.kafka("copies the log from the leader; a single controller starts an empty cluster and treats all partitions as strays")
+.step("look for __cluster_metadata-0 in metadata.log.dir and in the other log.dirs before the node starts"),
+});
+    }
     let is_told = |problem: &Problem| {
         let is_ruled = audit.ruled.iter().any(|ruled| ruled.code == problem.code);
         // What is wrong with the small files of the metadata was found with its log.
@@ -99,9 +146,7 @@ fn on_disks(audit: &Audit, dirs: &[LogDir]) -> Problems {
     found.retain_codes(|code| !matches!(code, Code::NothingToCompare | Code::MissingReplica));
     // A copy of the metadata alone has no partitions, and says nothing of those of the node.
     let is_bare = dirs.iter().all(|dir| dir.folders.is_empty());
-    // Who copied the other disks as well did not copy the metadata alone.
-    let is_metadata = is_bare && dirs.len() == 1;
-    let registered: Vec<Uuid> = known.as_ref().zip(own.node()).map_or_else(Vec::new, |(known, node)| {
+    let registered: Vec<Uuid> = own.node().map_or_else(Vec::new, |node| {
         let image = known.state.image();
         let view = image.cluster().brokers().get(&node).and_then(|broker| image.broker(broker));
         view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect())
@@ -118,7 +163,7 @@ fn on_disks(audit: &Audit, dirs: &[LogDir]) -> Problems {
     }
     found.edit(|problem| {
         let is_elsewhere = matches!(problem.code, Code::AbsentDirectory | Code::UnregisteredDirectory)
-            && (is_metadata || registered.len() > dirs.len());
+            && registered.len() > dirs.len();
         // Others may look where this user may not, and the other disks may be well where they are.
         if is_elsewhere || problem.code == Code::UnreadDirectory {
             problem.severity = Severity::Info;
@@ -127,20 +172,44 @@ fn on_disks(audit: &Audit, dirs: &[LogDir]) -> Problems {
     found
 }
 
-/// What the metadata knows of the topics in log directories; nothing where there is no state yet.
-fn known(state: &State, dirs: &[LogDir]) -> Option<Known> {
+/// What the metadata knows of the topics in log directories.
+fn known(state: &State, dirs: &[LogDir]) -> Known {
     let image = state.image();
-    if image.provenance().offset < Offset(0) && image.log().missing().is_none() {
-        return None;
-    }
     let is_known = |found: &Found| match found.topic_id {
         TopicId::Of(id) => image.topics().by_id(id).is_some(),
         _ => true,
     };
     let is_all = dirs.iter().flat_map(|dir| &dir.folders).all(is_known);
     let earliest = || image.log().again(image.log().until(), Base::Earliest).ok();
-    Some(match (!is_all).then(earliest).flatten() {
+    match (!is_all).then(earliest).flatten() {
         Some(log) => Known::read(Arc::new(log)),
         None => Known::of(state.clone()),
+    }
+}
+
+/// Damage in snapshots that the state does not depend on. `verify` reads all of them, this only the first few megabytes.
+fn older_snapshots(log: &Log) -> impl Iterator<Item = Problem> {
+    let mut budget = 4u64 << 20;
+    let paths =
+        log.passed_over().iter().map(|file| &file.path).filter(|path| FileKind::of_finished_checkpoint(path).is_some());
+    let paths = paths.take_while(move |path| {
+        budget = budget.saturating_sub(log.storage().size(path).unwrap_or(0).max(16 << 10));
+        budget > 0
+    });
+    let unreported =
+        paths.filter(|path| log.problems().kept().iter().all(|problem| problem.place.file.as_ref() != Some(*path)));
+    unreported.filter_map(|path| {
+        let snapshot = Log::open(path, log.options()).ok()?;
+        let damage = snapshot
+            .problems()
+            .kept()
+            .iter()
+            .find(|p| p.severity == Severity::Error && p.place.file.as_ref() == Some(path))?;
+        Some(
+            Problem::new(damage.code, damage.place.clone(), "an older snapshot is damaged")
+                .severity(Severity::Warning)
+                .kafka("does not load it")
+                .step("check the disk for errors; the state is not affected"),
+        )
     })
 }

@@ -2,22 +2,27 @@
 //!
 //! A cause is a problem; what follows from it is counted under it and is never a problem of its own.
 
+mod backup;
 mod damage;
 mod disks;
 #[cfg(test)]
 mod schema;
 mod situation;
 
-pub use disks::look;
+pub use backup::Backup;
+pub use damage::cut_before;
+pub use disks::{first_problem, judge_disks, look};
 pub use situation::Situation;
 
 use crate::audit::Audit;
 use crate::ids::{Offset, Timestamp};
+use crate::image::Image;
+use crate::kafka::levels;
 use crate::log::{FileKind, Log};
-use crate::problem::{Code, Problem, Severity, Step};
+use crate::problem::{Code, Consequence, Problem, Problems, Severity, Step};
 use crate::source::RecordRef;
 use crate::text::{Thousands, counted};
-use crate::verify::{self, Does, hindrances};
+use crate::verify::{Does, hindrances};
 use serde::{Serialize, Serializer};
 use std::cmp::Reverse;
 use std::path::Path;
@@ -35,12 +40,21 @@ pub struct Diagnosis {
     pub is_complete: bool,
     /// Whether nothing tells how it was before a shutdown.
     pub is_unknown: bool,
+    /// Why it would be too much to say that nothing is wrong, although no action is needed.
+    pub caveat: Option<String>,
 }
 
 impl Diagnosis {
     /// Draws the conclusion from an audit.
     pub fn of(audit: &Audit) -> Self {
-        let mut problems = Cause::group(judged(audit));
+        let all = judged(audit);
+        let needs_action = |problem: &&Problem| problem.severity > Severity::Info;
+        let raised = all
+            .iter()
+            .filter(needs_action)
+            .count()
+            .saturating_sub(audit.problems().into_iter().filter(needs_action).count());
+        let mut problems = Cause::group(all);
         for cause in &mut problems {
             let code = cause.problem.code;
             let all = audit.read.counts().filter(|(other, ..)| *other == code).map(|(.., count)| count);
@@ -59,7 +73,8 @@ impl Diagnosis {
         Self {
             situation: Situation::of(audit),
             problems,
-            infos: audit.count(Severity::Info),
+            infos: audit.count(Severity::Info).saturating_sub(raised as u64),
+            caveat: caveat(audit),
             is_complete: audit.is_ruled,
             is_unknown: audit.shutdown.as_ref().is_some_and(|(_, before)| {
                 let brokers = before.image().cluster().brokers();
@@ -76,7 +91,7 @@ impl Diagnosis {
                 format!("{situation} These files do not show the state before that.")
             }
             None if !self.is_complete || matches!(self.situation, Situation::NeverStarted) => situation,
-            None => format!("{situation} Nothing is wrong."),
+            None => format!("{situation} {}", self.caveat.as_deref().unwrap_or("Nothing is wrong.")),
             Some(_) => self.first().unwrap_or(situation),
         }
     }
@@ -115,14 +130,76 @@ impl Serialize for Diagnosis {
     }
 }
 
-/// All problems of an audit as the next start makes them weigh, with the steps that are safe here.
+fn caveat(audit: &Audit) -> Option<String> {
+    let has = |code| audit.read.counts().any(|(other, ..)| other == code);
+    let offline = audit.judged().image().topics().sums().offline as u64;
+    Some(if has(Code::DraftVersion) {
+        "Only a development build can start on this log: controllers up to Kafka 4.4 stop.".to_owned()
+    } else if has(Code::UnsupportedLevel)
+        && audit.shown().problems().counts().any(|(code, ..)| code == Code::UnsupportedLevel)
+    {
+        "Kafka 4.x cannot start on this log until a snapshot covers its old metadata.version.".to_owned()
+    } else if offline > 0 {
+        format!("{} waiting for a broker.", counted(Thousands(offline), "partition was", "partitions were"))
+    } else if has(Code::AbsentDirectory) {
+        "Not all log directories of this broker are here.".to_owned()
+    } else {
+        return None;
+    })
+}
+
+/// All problems of an audit, ranked by their effect on the next start, with the steps that are safe here.
 pub fn judged(audit: &Audit) -> Vec<Problem> {
-    let image = audit.state.image();
-    let all = audit.problems().into_iter().cloned().collect();
-    let mut all = at_start(all, &hindrances(image.log(), audit.state.problems()));
+    let state = audit.shown();
+    let mut all = at_start(audit.problems().into_iter().cloned().collect(), state.image().log(), state.problems());
     loads_part(&mut all, audit);
+    early_elr(&mut all, state.image());
+    damage::complete(&mut all, state.image());
+    // Nothing in the state can be fixed before there is a leader.
+    let blocks = |problem: &Problem| problem.code.as_str() == "failed-elections";
+    if all.iter().any(blocks) {
+        all.sort_by_key(|p| {
+            !(blocks(p) && p.because.is_none() || p.severity == Severity::Error && crate::audit::is_of_copy(p))
+        });
+        all.iter_mut().for_each(wait_for_leader);
+    }
+    all
+}
+
+/// The same for the problems that `verify` found in the files of an image.
+pub fn judge_files(problems: &Problems, image: &Image) -> Vec<Problem> {
+    let mut all = problems.kept().to_vec();
+    all.sort_by_key(|problem| Reverse(problem.severity));
+    let mut all = at_start(all, image.log(), problems);
     damage::complete(&mut all, image);
     all
+}
+
+/// Marks the steps that use Kafka's admin tools, which time out while there is no leader.
+pub fn wait_for_leader(problem: &mut Problem) {
+    let is_tool = |word: &str| word.contains("kafka-") && word.contains(".sh") && !word.contains("kafka-storage");
+    for step in problem.steps.iter_mut().filter(|step| step.what.split(' ').any(is_tool)) {
+        step.when.get_or_insert(Step::ELECTED);
+    }
+}
+
+/// An ELR below the level that can hold one. The controller tries to clear it with every change of the partition.
+// Checked with Kafka 4.4.0: the node hangs at level 20, and comes up once the level is 23.
+fn early_elr(all: &mut [Problem], image: &Image) {
+    let is_early = image.features().metadata_version().is_some_and(|(level, _)| level < levels::ELR);
+    let elr = all.iter().find(|problem| is_early && problem.code.as_str() == "elr-without-feature");
+    let Some(place) = elr.map(|elr| elr.place.clone()) else { return };
+    if let Some(cause) = all.iter_mut().find(|problem| problem.place == place) {
+        cause.severity = Severity::Error;
+        cause.kafka = Some(
+            "the active controller resigns whenever this partition changes, because it cannot write its ELR".to_owned(),
+        );
+        let what = format!(
+            "with all nodes on Kafka 4.0 or later, start only the controllers and raise metadata.version to {}",
+            levels::LevelText(levels::ELR)
+        );
+        cause.steps = vec![Step { when: None, what }];
+    }
 }
 
 /// Says what a node lacks that starts from a snapshot which is not whole, and that missing records are the same problem.
@@ -151,22 +228,17 @@ fn loads_part(all: &mut [Problem], audit: &Audit) {
 }
 
 /// Puts what hinders a start first, as errors, each with what Kafka does.
-pub fn at_start(mut all: Vec<Problem>, steps: &[verify::Step]) -> Vec<Problem> {
+fn at_start(mut all: Vec<Problem>, log: &Log, found: &Problems) -> Vec<Problem> {
     let mut first: Vec<Problem> = Vec::new();
-    // A tail that nobody can read is lost already.
-    for step in steps.iter().filter(|step| step.does != Does::CutsLog || step.lost.is_some()) {
-        let here = all.iter().enumerate().filter(|(_, problem)| problem.place == step.place);
-        // Of several at one place the first of the worst.
-        let Some((at, _)) = here.max_by_key(|(at, problem)| (problem.code.severity(), Reverse(*at))) else {
-            continue;
+    for step in hindrances(log, found) {
+        let here =
+            all.iter().enumerate().filter(|(_, problem)| problem.place == step.place && problem.evidence.is_none());
+        let worst = here.max_by_key(|(at, problem)| (problem.code.severity(), Reverse(*at))).map(|(at, _)| at);
+        // A record that is applied twice has no problem of its own.
+        let reapplied = || {
+            all.iter().position(|problem| step.does == Does::StopsAtRecord && problem.code == Code::SnapshotInsideBatch)
         };
-        // What only some releases refuse is no error for the others.
-        if step.does == Does::StopsAtRecord
-            && let Some(problem) = all.get_mut(at).filter(|problem| problem.severity < Severity::Error)
-        {
-            problem.kafka = Some(step.words.clone());
-            continue;
-        }
+        let Some(at) = worst.or_else(reapplied) else { continue };
         let mut problem = all.remove(at);
         problem.severity = Severity::Error;
         problem.kafka = Some(step.words.clone());
@@ -197,7 +269,12 @@ impl Cause {
         let mut causes: Vec<Self> = Vec::new();
         for problem in all.into_iter().filter(|problem| problem.severity > Severity::Info) {
             match causes.iter_mut().find(|cause| cause.explains(&problem)) {
-                Some(cause) if cause.also.len() < NAMED => cause.also.push(cause.other(problem)),
+                Some(cause) if problem.code == Code::OrphanDirectory && problem.because.is_some() => {
+                    cause.count_stray()
+                }
+                Some(cause) if cause.also.len() < NAMED && !cause.also.contains(&problem.summary) => {
+                    cause.also.push(cause.other(problem))
+                }
                 Some(cause) => cause.more = cause.more.saturating_add(1),
                 None => causes.push(Self { problem, also: Vec::new(), more: 0, offline: 0 }),
             }
@@ -221,11 +298,21 @@ impl Cause {
         }
     }
 
+    /// Counts a partition directory whose topic is only in the missing records.
+    fn count_stray(&mut self) {
+        const WHAT: &str = "would become strays";
+        match self.problem.consequences.iter_mut().find(|follows| follows.what == WHAT) {
+            Some(strays) => strays.partitions = strays.partitions.saturating_add(1),
+            None => self.problem.consequences.push(Consequence { what: WHAT, partitions: 1, first: None }),
+        }
+    }
+
     fn explains(&self, other: &Problem) -> bool {
         let own = &self.problem;
         // Rules tell of all their objects at once.
         let is_read = own.evidence.is_none() && other.evidence.is_none();
-        let is_kind = own.code == other.code;
+        // What repairs one small file may cost data with another.
+        let is_kind = own.code == other.code && (own.code != Code::BadSideFile || own.steps == other.steps);
         let is_file = own.place.file.as_ref().filter(|file| {
             own.place.file == other.place.file && {
                 let name = file.file_name().unwrap_or_default().to_string_lossy();
@@ -233,7 +320,8 @@ impl Cause {
             }
         });
         let follows = other.because.as_ref().is_some_and(|(place, _)| *place == own.place);
-        follows || is_read && (is_kind || is_file.is_some())
+        let lacks_history = own.code == Code::HistoryMissing && other.kafka.is_none();
+        follows || is_read && (is_kind || lacks_history || is_file.is_some())
     }
 
     /// What is wrong and what comes of it, as a colleague could read it out on a call.
@@ -243,9 +331,6 @@ impl Cause {
             let all = self.offline.max(offline.partitions);
             let count = counted(Thousands(all), "partition is", "partitions are");
             let more = match &offline.first {
-                _ if all > offline.partitions => {
-                    format!(", {} because of that", Thousands(offline.partitions))
-                }
                 Some(name) if all == 1 => format!(": {name}"),
                 _ => String::new(),
             };

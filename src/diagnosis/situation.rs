@@ -15,6 +15,16 @@ use serde::Serialize;
 pub enum Situation {
     /// It had a log, and has none now.
     LogGone,
+    /// The end of the log is missing, so the state is out of date.
+    LogCut {
+        /// The last record that is left.
+        last: PointInTime,
+    },
+    /// The controllers have failed to elect a leader for a long time.
+    NoLeader {
+        /// The last record; null if there never was a leader.
+        last: Option<PointInTime>,
+    },
     /// Formatted, and no controller has led yet.
     NeverStarted,
     /// One file alone, or a snapshot: they do not say whether anything ran.
@@ -43,6 +53,8 @@ pub enum Situation {
         /// How many brokers were up.
         #[serde(rename = "brokersUp")]
         brokers: usize,
+        /// Whether this node closed its log cleanly. If not, it was copied while running, or killed.
+        closed: bool,
         /// Whether the log goes on after that: an earlier moment was asked for.
         #[serde(skip)]
         goes_on: bool,
@@ -54,13 +66,17 @@ impl Situation {
         let image = audit.state.image();
         let (log, at) = (image.log(), image.provenance());
         let last = PointInTime { offset: at.offset, time: at.time };
-        let had_more = audit.state.problems().counts().any(|(code, ..)| code == Code::MissingEnd);
-        if log.files().is_empty() && had_more {
-            return Self::LogGone;
+        let mut found = audit.state.problems().counts().chain(audit.read.counts());
+        let known = Some(last).filter(|last| last.offset >= Offset(0));
+        if found.any(|(code, ..)| code == Code::MissingEnd) && !log.goes_on() {
+            return known.map_or(Self::LogGone, |last| Self::LogCut { last });
+        }
+        if audit.ruled.iter().any(|problem| problem.code.as_str() == "failed-elections") {
+            return Self::NoLeader { last: known };
         }
         // A snapshot under another name does not tell where it ends.
         let is_unnamed = matches!(log.checkpoint().map(LogFile::kind), Some(FileKind::UnnamedCheckpoint { .. }));
-        if at.offset < Offset(0) && !had_more && !is_unnamed {
+        if at.offset < Offset(0) && !is_unnamed {
             return Self::NeverStarted;
         }
         if let Some((shutdown, _)) = &audit.shutdown {
@@ -78,7 +94,13 @@ impl Situation {
             return Self::PartOfIt { last };
         }
         let brokers = image.cluster().brokers().values().filter(|broker| !broker.fenced).count();
-        Self::Running { last, brokers, goes_on: log.goes_on() }
+        // Kafka: UnifiedLog.close writes a producer snapshot at the end of the log; so does rolling a segment.
+        let has = |extension| {
+            log.folder()
+                .zip(log.log_end())
+                .is_some_and(|(folder, end)| log.storage().is_file(&folder.join(format!("{:020}.{extension}", end.0))))
+        };
+        Self::Running { last, brokers, closed: has("snapshot") && !has("log"), goes_on: log.goes_on() }
     }
 
     /// The first line above so many problems: `2 problems on 2026-01-01 at 00:29:41 UTC`.
@@ -87,7 +109,7 @@ impl Situation {
         match self {
             Self::Running { last, .. } | Self::PartOfIt { last } => format!("{count} {}", on(last.time)),
             Self::LogGone => count,
-            Self::NeverStarted | Self::Stopped { .. } | Self::Starting { .. } => format!("{count}. {}", self.words()),
+            _ => format!("{count}. {}", self.words()),
         }
     }
 
@@ -95,6 +117,9 @@ impl Situation {
     pub fn words(&self) -> String {
         match self {
             Self::LogGone => "The metadata log is gone.".to_owned(),
+            Self::LogCut { last } => format!("What is left of the log ends {}.", on(last.time)),
+            Self::NoLeader { last: None } => "The controllers have never elected a leader.".to_owned(),
+            Self::NoLeader { last: Some(last) } => format!("There has been no leader since {}.", Utc(last.time)),
             Self::NeverStarted => "Formatted, but never started: there is no cluster state here yet.".to_owned(),
             Self::PartOfIt { last } if last.offset < Offset(0) => format!("This is the state {}.", on(last.time)),
             Self::PartOfIt { last } => {
@@ -110,11 +135,15 @@ impl Situation {
             Self::Starting { since } => {
                 format!("The brokers registered {} but were not serving clients yet.", on(since.time))
             }
-            Self::Running { last, brokers: 0, goes_on: false } => format!("The log ends {}.", on(last.time)),
-            Self::Running { last, brokers: 0, goes_on: true } => format!("No broker was up {}.", on(last.time)),
-            Self::Running { last, brokers, goes_on } => {
+            Self::Running { last, brokers: 0, goes_on: false, .. } => format!("The log ends {}.", on(last.time)),
+            Self::Running { last, brokers: 0, goes_on: true, .. } => format!("No broker was up {}.", on(last.time)),
+            Self::Running { last, brokers, closed, goes_on } => {
                 let were = counted(brokers, "broker was", "brokers were");
-                let when = if *goes_on { "" } else { "when the log ended " };
+                let when = match (goes_on, closed) {
+                    (true, _) => "",
+                    (_, true) => "when this node was stopped ",
+                    _ => "when this node was copied or killed ",
+                };
                 format!("{were} up {when}{}.", on(last.time))
             }
         }

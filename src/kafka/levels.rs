@@ -125,6 +125,9 @@ pub const CONTROLLERS_REGISTER: i16 = 15;
 /// From here partitions name the log directories of replicas: 3.7-IV2.
 pub const DIRECTORIES: i16 = 17;
 
+/// The first level at which partitions can have eligible leader replicas.
+pub const ELR: i16 = 23;
+
 /// From here brokers tell of cordoned log directories: 4.3-IV0.
 pub const CORDONED_DIRECTORIES: i16 = 30;
 

@@ -447,11 +447,7 @@ fn history(file: &Opened, start: Offset, checkpoint: Option<&Opened>, folder: bo
             format!("state before offset {start} is unknown: no snapshot covers the log's start"),
         )
         .lost(lost(Offset(0)))
-        .kafka("refuses to start")
-        .step(
-            "first check whether the snapshots were skipped when this copy was made: only the user that Kafka runs as \
-             can read them",
-        ),
+        .kafka("refuses to start"),
         None => Problem::new(
             Code::HistoryMissing,
             place,

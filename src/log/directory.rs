@@ -74,8 +74,10 @@ fn open_in(storage: &Files, path: &Path, options: &Options) -> Result<Log> {
                         return Err(Error::new(kind, Place::file(path)));
                     }
                 }
-                // Kafka before 3.3 formats without bootstrap.checkpoint.
-                if storage.is_file(&path.join("meta.properties")) && search::is_bare(path) {
+                // Not every release leaves a bootstrap.checkpoint.
+                if super::MetaProperties::load(storage, &path.join("meta.properties"))
+                    .is_ok_and(|file| file.is_some_and(|file| file.version > 0))
+                {
                     return read_folder(path, path, storage, options);
                 }
             }

@@ -143,13 +143,6 @@ pub(crate) fn with_file(folder: &Path, name: &str) -> Vec<PathBuf> {
     once(folder, found)
 }
 
-/// Whether no directory is in a log dir.
-pub(crate) fn is_bare(log_dir: &Path) -> bool {
-    let entries = std::fs::read_dir(log_dir).into_iter().flatten();
-    let mut paths = entries.filter_map(std::io::Result::ok).map(|e| e.path());
-    !paths.any(|path| path.is_dir())
-}
-
 /// In an archive nothing needs to be searched: all names are known.
 fn below_in(archive: &Archive, storage: &Files, path: &Path) -> Vec<PathBuf> {
     let mut folders = BTreeSet::new();

@@ -504,7 +504,7 @@ fn partition_metadata(path: Arc<Path>, bytes: &[u8]) -> Parsed<PartitionMetadata
     if version < 0 {
         return Err(format!("version {version} is unknown"));
     }
-    let id = field("topic_id")?;
+    let id = field("topic_id")?.trim_end_matches('\r');
     let topic_id = id.parse().map_err(|e| format!("topic_id {id:?}: {e}"))?;
     // Kafka: PartitionMetadataFile.read throws for it.
     if topic_id == Uuid::ZERO {

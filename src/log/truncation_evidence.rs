@@ -64,7 +64,7 @@ impl Traces {
             .chain(batches.map(|entry| entry.next_offset()))
             .max()
             .unwrap_or_default();
-        let is_gone = segments.is_empty() && checkpoint.is_none();
+        let is_gone = end == Offset(0);
         let missing = match segments {
             _ if is_gone => "the metadata log is gone".to_owned(),
             [] => "the segments of the log are gone".to_owned(),
@@ -115,7 +115,10 @@ impl Traces {
                 false => format!("{missing}: whether there was more after offset {end} is unknown"),
             };
             tell(file, words, None);
-        } else if is_gone && beside.meta_properties.as_ref().is_none_or(|file| file.path.parent() != Some(folder)) {
+        } else if segments.is_empty()
+            && checkpoint.is_none()
+            && beside.meta_properties.as_ref().is_none_or(|file| file.path.parent() != Some(folder))
+        {
             // A log dir that has nothing but meta.properties was formatted, and may have no log yet.
             tell(folder, "the metadata directory is empty".to_owned(), None);
         }

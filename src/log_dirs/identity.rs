@@ -274,7 +274,7 @@ pub(super) fn registration(
         return false;
     }
     if !Roles::of(image, node).any() {
-        if known_by_registration(image) {
+        if known_by_registration(image) && image.log().missing().is_none() {
             let words = format!("node {node} is not a registered broker or controller, and not a voter");
             problems.push(
                 Problem::new(Code::UnregisteredNode, at(first), words)

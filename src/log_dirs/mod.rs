@@ -73,10 +73,19 @@ pub struct Disks {
 
 /// Holds log dirs against each other and against the metadata, when there is any. `node` says that all are
 /// of that one; else each is of the node that it names, and one that names none is of the only other.
-pub fn survey(log_dirs: Vec<LogDir>, known: Option<&Known>, node: Option<i32>) -> Disks {
+pub fn survey(mut log_dirs: Vec<LogDir>, known: Option<&Known>, node: Option<i32>) -> Disks {
     let mut problems = Problems::default();
     let image = known.map(|known| known.state.image());
     let nodes = nodes_of(&log_dirs, node);
+    // Kafka: only LogManager rejects other directories, and it does not scan a separate metadata.log.dir.
+    for (dir, node) in log_dirs.iter_mut().zip(&nodes) {
+        let Some((image, node)) = image.zip(*node) else { continue };
+        let (roles, registered) = (Roles::of(image, node), judge::registered(image, node));
+        let is_separate = !registered.is_empty() && dir.id().is_some_and(|id| !registered.contains(&id));
+        if dir.metadata.is_some() && dir.folders.is_empty() && (roles.any() && !roles.broker || is_separate) {
+            dir.unexpected.clear();
+        }
+    }
     let mut groups: BTreeMap<Option<i32>, Vec<usize>> = BTreeMap::new();
     for (at, node) in nodes.iter().enumerate() {
         groups.entry(*node).or_default().push(at);

@@ -171,6 +171,7 @@ pub(super) fn folder(
             problem(Code::BadSideFile, format!("partition.metadata of {} cannot be parsed: {why}", found.name))
                 .severity(Severity::Error)
                 .kafka("treats the whole log directory as failed, with all its replicas, or refuses to start")
+.step("restore the file from another partition of the same topic; without it Kafka treats the partition as a stray")
         }
         Class::Unread => {
             let why = match &found.topic_id {

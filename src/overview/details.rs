@@ -78,6 +78,7 @@ fn files(report: &Report) -> Vec<Row> {
         let (first, last) = (log.first.offset, log.last.offset);
         rows.push(Row::new("log", format!("offsets {first} to {last}, {:#} in {segments}", ByteSize(log.bytes))));
     }
+    rows.push(Row::new("as a backup", report.backup.words()));
     rows.extend(report.maybe_uncommitted.as_ref().map(|offsets| {
         let (first, last) = (offsets.first_offset, offsets.last_offset);
         let words = format!("offsets {first} to {last}: may be uncommitted (the high watermark is not stored)");

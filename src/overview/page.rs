@@ -105,16 +105,7 @@ impl<'a> Cluster<'a> {
             None if matches!(diagnosis.situation, Situation::NeverStarted) && self.furthest.quorum.leader.is_some() => {
                 "A leader was elected, but it has written nothing yet: there is no cluster state here.".to_owned()
             }
-            None if is_calm && self.copies.len() == 1 => {
-                match (&diagnosis.situation, self.furthest.objects.partitions.offline) {
-                    // A broker went down with the last records: nobody knows yet whether it comes back.
-                    (Situation::Running { .. }, offline @ 1..) => {
-                        let were = counted(Thousands(offline), "partition was offline", "partitions were offline");
-                        format!("{} {were} then.", diagnosis.situation.words())
-                    }
-                    _ => diagnosis.headline(),
-                }
-            }
+            None if is_calm && (self.copies.len() == 1 || diagnosis.caveat.is_some()) => diagnosis.headline(),
             None if is_calm && self.copies.iter().all(|copy| copy.report().audited) => {
                 format!("{} No copy is damaged.", diagnosis.situation.words())
             }
@@ -296,7 +287,10 @@ fn facts(path: &Path, copies: &[Copy<'_>], report: &Report) -> Vec<Row> {
         None => "id unknown",
     };
     let level = report.features.metadata_version.as_ref().map(|level| format!(", metadata.version {}", level.name));
-    let is_empty = matches!(report.diagnosis.situation, Situation::NeverStarted | Situation::LogGone);
+    let is_empty = matches!(
+        report.diagnosis.situation,
+        Situation::NeverStarted | Situation::LogGone | Situation::NoLeader { last: None }
+    );
     let level = level.filter(|_| !is_empty);
     let cluster = Row::new("cluster", format!("{id}{}", level.unwrap_or_default()));
     let mut rows = vec![cluster.leading_to("/image/features")];

@@ -8,7 +8,7 @@ use super::quorum::{ControllerReport, QuorumReport, controllers};
 use super::subject::Subject;
 use super::tally::RecordsReport;
 use crate::audit::Audit;
-use crate::diagnosis::{Diagnosis, PointInTime};
+use crate::diagnosis::{Backup, Diagnosis, PointInTime};
 use crate::ids::{Epoch, Offset, Timestamp};
 use crate::image::{Image, State};
 use crate::log::{IgnoredFile, Log, Reach, Trust};
@@ -42,6 +42,7 @@ pub(crate) struct Report {
     #[serde(skip)]
     pub(crate) unidentified: &'static str,
     pub(crate) reading: Reading,
+    pub(crate) backup: Backup,
     /// The snapshot that the state begins with.
     pub(crate) snapshot: Option<SnapshotReport>,
     /// What the segments span.
@@ -193,6 +194,7 @@ impl Report {
             notes: Vec::new(),
             audited: audit.is_ruled,
             roles: roles(image),
+            backup: Backup::of(state),
             unidentified: unidentified(state),
             reading: Reading {
                 asked_up_to: log.until(),

@@ -32,6 +32,16 @@ impl Page {
         self.indented(HEAD, details(problem, folder));
     }
 
+    /// Keeps a command that checks only a part from calling the whole healthy.
+    pub fn other_problem(&mut self, cause: Option<&Cause>) {
+        if let Some(cause) = cause {
+            self.line(
+                format!("But `kraftlens audit` finds a problem: {}", cause.sentence()),
+                Tone::of(cause.problem.severity),
+            );
+        }
+    }
+
     fn head(&mut self, problem: &Problem) {
         self.headed(problem.severity, &problem.summary, problem.code.as_str());
     }

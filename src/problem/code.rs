@@ -111,7 +111,7 @@ codes! {
     /// An epoch that does not begin with a leader change record, or has two of them.
     LeaderChangeMismatch = "leader-change-mismatch", Warning;
     /// An index that does not match its segment.
-    BadIndex = "bad-index", Warning;
+    BadIndex = "bad-index", Info;
     /// A file such as quorum-state that contradicts the log.
     SideFileMismatch = "side-file-mismatch", Warning;
     /// An archive, or a member of it, that is truncated or damaged, or has a member twice.

@@ -139,30 +139,24 @@ fn transactions(path: &Arc<Path>, bytes: &[u8], problems: &mut Problems) -> u64 
 
 // Kafka: ProducerStateManager. For metadata it never has an entry.
 fn producers(path: &Arc<Path>, bytes: &[u8], problems: &mut Problems) -> u64 {
-    let mut tell = |words: String, severity| {
-        problems.push(
-            Problem::new(Code::BadIndex, Place::file(Arc::clone(path)), words)
-                .severity(severity)
-                .kafka("recreates it at start"),
-        );
+    let mut tell = |words: String| {
+        problems
+            .push(Problem::new(Code::BadIndex, Place::file(Arc::clone(path)), words).kafka("recreates it at start"));
     };
     let mut c = Cursor::new(bytes);
     let (version, crc) = (c.i16(), c.u32());
     let rest = c.rest();
     let count = c.i32();
     let (Ok(version), Ok(crc), Ok(count)) = (version, crc, count) else {
-        tell(format!("a producer state snapshot of {} bytes; the minimum is 10", bytes.len()), Severity::Warning);
+        tell(format!("a producer state snapshot of {} bytes; the minimum is 10", bytes.len()));
         return 0;
     };
     if version != 1 {
-        tell(format!("a producer state snapshot of version {version}; expected 1"), Severity::Warning);
+        tell(format!("a producer state snapshot of version {version}; expected 1"));
     } else if crc != crc32c(rest) {
-        tell(
-            format!("the CRC of the producer state snapshot is {crc}, but the computed CRC is {}", crc32c(rest)),
-            Severity::Warning,
-        );
+        tell(format!("the CRC of the producer state snapshot is {crc}, but the computed CRC is {}", crc32c(rest)));
     } else if count != 0 || c.left() > 0 {
-        tell(format!("a producer state snapshot with {count} producers; metadata has none"), Severity::Warning);
+        tell(format!("a producer state snapshot with {count} producers; metadata has none"));
     }
     u64::try_from(count).unwrap_or(0)
 }

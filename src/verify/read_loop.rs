@@ -26,7 +26,7 @@ pub(super) fn stops(log: &Log) -> Option<Step> {
         let again = again.filter(|_| asked < next)?;
         let name = file.path().file_name().unwrap_or_default().to_string_lossy();
         let words = format!(
-            "Kafka reads the end of {name} in a loop, and does not come up: its last batch ends at offset {}, and the \
+            "reads the end of {name} in a loop, and does not come up: its last batch ends at offset {}, and the \
              one at byte {} at {}",
             asked.plus(-1),
             again.position(),

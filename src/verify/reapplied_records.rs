@@ -72,8 +72,7 @@ pub(super) fn stops(log: &Log) -> Option<Step> {
         let schema = crate::schema::Schemas::builtin().metadata(api_key);
         let name = schema.map_or("record", |schema| schema.name());
         let words = format!(
-            "a controller stops at offset {}: the snapshot ends inside a batch, Kafka applies offsets {} to {} a \
-             second time, and {name} cannot apply twice",
+            "stops as a controller at offset {}: it applies offsets {} to {} again, and a {name} cannot apply twice",
             record.offset(),
             batch.header().base_offset,
             end.plus(-1),

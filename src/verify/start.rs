@@ -46,6 +46,7 @@ pub enum Does {
     StopsReading,
     /// A controller stops at a record.
     StopsAtRecord,
+
     /// A controller stops when it has read all.
     StopsAtState,
 }
@@ -78,35 +79,24 @@ pub(super) fn steps(log: &Log, problems: &Problems) -> Vec<Step> {
     steps
 }
 
-/// What of this keeps a node from starting, or from starting with all of its state, as far as problems alone
-/// tell: quick also for a large log.
+/// The steps that keep a node from starting, or cost it records.
 pub fn hindrances(log: &Log, problems: &Problems) -> Vec<Step> {
-    let all = problems.kept().iter();
-    let refused = all.clone().filter_map(|problem| refuses(log, problem));
-    let mut steps: Vec<Step> = refused.chain(hangs(problems)).collect();
-    steps.extend(swaps(problems));
-    let dropped = |f: &&Problem| matches!(f.code, Code::SnapshotAhead | Code::SnapshotMismatch) && f.lost.is_some();
-    steps.extend(all.clone().filter(dropped).map(|problem| Step {
-        does: Does::DropsLog,
-        place: problem.place.clone(),
-        words: "deletes the whole log at its next start, and continues from the snapshot".to_owned(),
-        lost: problem.lost.clone(),
-    }));
-    if let Some((_, _, path)) = latest_checkpoint(log) {
-        steps.extend(loads(&path, problems));
+    if problems.is_empty() {
+        return Vec::new();
     }
-    if log.kafka_cut().is_some() {
-        let mut cuts = Vec::new();
-        cut(log, problems, &mut cuts);
-        // A tail that nobody can read is lost already.
-        let at_first = |step: &Step| empties(log, step.place.position == Some(Position(0)));
-        let is_none = |step: &Step| !log.segments().iter().any(|s| Some(s.path()) == step.place.file.as_ref());
-        steps.extend(cuts.into_iter().filter(|step| step.lost.is_some() || at_first(step) || is_none(step)));
-    }
-    // Only what stops every release.
-    let grave = |step: &Step| all.clone().any(|f| f.place == step.place && f.severity == Severity::Error);
-    let stops = stops(log, problems, false).into_iter();
-    steps.extend(stops.filter(|step| step.does != Does::StopsAtRecord || grave(step)));
+    let mut steps = steps(log, problems);
+    steps.retain(|step| {
+        let mut here = problems.kept().iter().filter(|problem| problem.place == step.place).peekable();
+        match step.does {
+            Does::CutsLog => step.lost.is_some(),
+            Does::DropsLog => step.lost.is_some() || here.any(|problem| problem.lost.is_some()),
+            // Less than an error stops only some releases.
+            Does::StopsAtRecord => here.peek().is_none() || here.any(|problem| problem.severity == Severity::Error),
+            // The problem itself says so.
+            Does::BeginsLog => false,
+            _ => true,
+        }
+    });
     steps
 }
 
@@ -393,16 +383,9 @@ fn stops(log: &Log, problems: &Problems, dropped: bool) -> Vec<Step> {
             comes
         })
     };
-    if let Some(problem) = all().filter(reading).min_by_key(|f| f.place.offset) {
-        steps.push(Step {
-            does: Does::StopsReading,
-            words: format!("stops reading at {}: no node starts on this log", offset(&problem.place)),
-            place: problem.place.clone(),
-            lost: None,
-        });
-    }
     let undecodable = |f: &&Problem| f.kafka.as_deref() == Some(STOPS_ALL);
-    let first = all().filter(undecodable).filter(|f| f.severity > Severity::Info).min_by_key(|f| f.place.offset);
+    let first =
+        all().filter(|f| reading(f) || undecodable(f) && f.severity > Severity::Info).min_by_key(|f| f.place.offset);
     if let Some(problem) = first {
         steps.push(Step {
             does: Does::StopsReading,

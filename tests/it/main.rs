@@ -28,6 +28,7 @@ mod history_command;
 #[path = "../hostile/mod.rs"]
 mod hostile;
 mod impact;
+mod invariants;
 mod kafka_tree;
 #[path = "../large/mod.rs"]
 mod large;

@@ -14,7 +14,7 @@ use super::outcome::{Answer, Failure, Outcome, complain, usage};
 use super::preflight::release;
 use super::unread::closed_words;
 use crate::audit::{Audit, Baseline, Effort, Parameters, is_of_copy};
-use crate::diagnosis::{Cause, Diagnosis, judged, look};
+use crate::diagnosis::{Cause, Diagnosis, judged, look, wait_for_leader};
 use crate::error::{Error, ErrorKind, Place, Result};
 use crate::ids::Timestamp;
 use crate::image::State;
@@ -161,7 +161,11 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
         AuditFormat::Junit => junit::write(&all, &parameters, args.fail_on, console.out)?,
     }
     let between = clusters.iter().filter_map(|cluster| cluster.compared.as_ref()?.severity);
-    let worst = all.iter().filter_map(|audited| audited.audit.worst()).chain(between).max();
+    let worst = all
+        .iter()
+        .filter_map(|audited| judged(&audited.audit).iter().map(|problem| problem.severity).max())
+        .chain(between)
+        .max();
     outcome.negative = worst.is_some_and(|worst| args.fail_on.counts(worst));
     if common.strict {
         for audited in &all {
@@ -183,7 +187,10 @@ fn page(all: &[Audited], clusters: &[Kin], args: &AuditArgs, common: &Common) ->
             page.gap();
             page.line(newest.path.to_string_lossy(), Tone::Quiet);
         }
-        let diagnosis = Diagnosis::of(&newest.audit);
+        let mut diagnosis = Diagnosis::of(&newest.audit);
+        if compared.as_ref().is_some_and(|answer| answer.is_bad()) {
+            diagnosis.problems.iter_mut().for_each(|cause| wait_for_leader(&mut cause.problem));
+        }
         let others: Vec<(&Audited, Diagnosis)> =
             others.iter().map(|audited| (*audited, Diagnosis::of(&audited.audit))).collect();
         let at_odds = compared.as_ref().and_then(|answer| Some((answer, answer.severity.filter(is_problem)?)));
@@ -199,8 +206,8 @@ fn page(all: &[Audited], clusters: &[Kin], args: &AuditArgs, common: &Common) ->
                 page.gap();
                 page.finding(severity, &answer.headline, answer.rows(), "compare");
             }
-            (None, Some(answer)) => page.line(&answer.headline, None),
-            (None, None) => {}
+            (None, Some(answer)) if problems == 0 => page.line(&answer.headline, None),
+            (None, _) => {}
         }
         of_copy(newest, &diagnosis, args, common, &mut page);
         for (audited, diagnosis) in others.iter().filter(|(_, own)| !own.problems.is_empty()) {

@@ -5,6 +5,7 @@
 
 use super::Audited;
 use crate::audit::rule;
+use crate::diagnosis::judged;
 use crate::error::Place;
 use crate::problem::{Code, Problem, Severity, Witness};
 use serde::Serialize;
@@ -120,7 +121,7 @@ pub(super) fn write(all: &[Audited], out: &mut dyn Write) -> io::Result<()> {
 
 impl Run {
     fn of(audited: &Audited) -> Self {
-        let problems = audited.audit.problems();
+        let problems = judged(&audited.audit);
         let codes: BTreeSet<Code> = problems.iter().map(|problem| problem.code).collect();
         Self {
             tool: Tool {
@@ -130,7 +131,7 @@ impl Run {
                     rules: codes.into_iter().map(Descriptor::of).collect(),
                 },
             },
-            results: problems.into_iter().map(Outcome::of).collect(),
+            results: problems.iter().map(Outcome::of).collect(),
         }
     }
 }

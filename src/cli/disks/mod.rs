@@ -9,11 +9,12 @@ use super::fail_on::FailOn;
 use super::given::server_properties;
 use super::json;
 use super::outcome::{Answer, Outcome, complain};
+use crate::diagnosis::{first_problem, judge_disks};
 use crate::error::{Error, Result};
 use crate::ids::{Epoch, Offset};
 use crate::log::{Base, Log};
-use crate::log_dirs::{Known, LogDir, log_dirs, survey};
-use crate::problem::Code;
+use crate::log_dirs::{Known, LogDir, log_dirs};
+use crate::problem::Severity;
 use clap::{Args, ValueEnum};
 use report::Report;
 use std::path::{Path, PathBuf};
@@ -89,14 +90,13 @@ pub(crate) fn run(args: &DisksArgs, common: &Common, console: &mut Console<'_>) 
     let known = log.map(Known::read);
     // A copy of only the metadata has no partitions.
     let is_metadata = matches!(dirs.as_slice(), [one] if one.metadata.is_some() && one.folders.is_empty());
-    let mut disks = survey(dirs, known.as_ref(), node);
-    if is_metadata {
-        disks.problems.make_remarks(&[Code::MissingReplica, Code::AbsentDirectory]);
-    }
+    let disks = judge_disks(dirs, known.as_ref(), node);
+    let clean = known.as_ref().filter(|_| disks.problems.worst() <= Some(Severity::Info));
+    let other = clean.and_then(|known| first_problem(known.state.image().log()));
     let report = Report::of(&disks, known.as_ref());
     match args.format {
         DisksFormat::Json => json::print(&report, console)?,
-        DisksFormat::Text => console.show(&page::page(&report, &disks.problems, is_metadata))?,
+        DisksFormat::Text => console.show(&page::page(&report, &disks.problems, is_metadata, other.as_ref()))?,
     }
     let mut outcome = Outcome::default();
     if let Some(known) = &known {

@@ -8,7 +8,7 @@ use crate::problem::Problems;
 use crate::text::{Thousands, counted, listed};
 
 /// `is_metadata`: whether there is the metadata and nothing else.
-pub(super) fn page(report: &Report, problems: &Problems, is_metadata: bool) -> Page {
+pub(super) fn page(report: &Report, problems: &Problems, is_metadata: bool, other: Option<&Cause>) -> Page {
     let mut page = Page::default();
     let mut all = problems.kept().to_vec();
     all.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
@@ -24,7 +24,7 @@ pub(super) fn page(report: &Report, problems: &Problems, is_metadata: bool) -> P
         _ if report.nodes.iter().any(|node| !node.starts) => {
             format!("Kafka refuses to start with these log directories of {whose}.")
         }
-        0 if is_metadata => {
+        0 if is_metadata && report.nodes.iter().any(|node| node.without.0 > 0) => {
             "No partitions are here. If this is the disk of the node and not a copy of its metadata, its \
                              data is gone."
                 .to_owned()
@@ -34,6 +34,7 @@ pub(super) fn page(report: &Report, problems: &Problems, is_metadata: bool) -> P
         count => format!("{} in the log directories of {whose}", counted(count, "problem", "problems")),
     };
     page.line(words, tone.unwrap_or(Tone::Heading));
+    page.other_problem(other);
     for cause in &causes {
         page.gap();
         page.cause(cause, None);

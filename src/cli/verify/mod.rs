@@ -10,7 +10,7 @@ use super::json;
 use super::outcome::{Answer, Outcome, complain};
 use super::progress::Progress;
 use super::unread::closed_words;
-use crate::diagnosis::at_start;
+use crate::diagnosis::{Cause, first_problem, judge_files};
 use crate::error::Result;
 use crate::log::metadata_folders;
 use crate::problem::{Problem, Severity};
@@ -59,6 +59,8 @@ struct Verified {
     report: Report,
     /// The report's problems, with severities adjusted for their effect at startup.
     problems: Vec<Problem>,
+    /// What the audit finds, if the files are sound.
+    other: Option<Cause>,
 }
 
 pub(crate) fn run(args: &VerifyArgs, common: &Common, console: &mut Console<'_>) -> Answer {
@@ -106,7 +108,7 @@ pub(crate) fn run(args: &VerifyArgs, common: &Common, console: &mut Console<'_>)
     if all.len() > 1 {
         let bad = all.iter().filter(|verified| worst(verified) > Some(Severity::Info)).count();
         let (words, tone) = match bad {
-            0 => (format!("All {} copies are intact.", all.len()), Tone::Heading),
+            0 => (format!("The files of all {} copies are intact.", all.len()), Tone::Heading),
             bad => (
                 format!("{bad} of {} copies {}.", all.len(), if bad == 1 { "has problems" } else { "have problems" }),
                 Tone::Bad,
@@ -114,11 +116,11 @@ pub(crate) fn run(args: &VerifyArgs, common: &Common, console: &mut Console<'_>)
         };
         writeln!(console.out, "{}", console.paint.text(tone, words))?;
     }
-    for Verified { path, report, problems } in &all {
+    for Verified { path, report, problems, other } in &all {
         if all.len() > 1 {
             writeln!(console.out, "\n{}", console.paint.text(Tone::Quiet, Escaped(&path.to_string_lossy())))?;
         }
-        console.show(&page::page(report, problems))?;
+        console.show(&page::page(report, problems, other.as_ref()))?;
     }
     Ok(outcome)
 }
@@ -132,8 +134,10 @@ fn check(path: &Path, common: &Common) -> Result<Verified> {
         // The snapshot that the node starts from.
         report.proofs = prove(path, &common.options(), 1, &mut report.problems)?;
     }
-    let mut problems: Vec<Problem> = report.problems.kept().to_vec();
-    problems.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
-    let problems = at_start(problems, &report.at_start);
-    Ok(Verified { path: path.to_owned(), report, problems })
+    let state = report.state.take();
+    let problems = state.as_ref().map_or_else(Vec::new, |state| judge_files(&report.problems, state.image()));
+    let log = state.map(|state| state.image().log().clone());
+    let is_sound = problems.iter().all(|problem| problem.severity == Severity::Info);
+    let other = log.filter(|_| is_sound).and_then(|log| first_problem(&log));
+    Ok(Verified { path: path.to_owned(), report, problems, other })
 }

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 /// `problems` have their severities adjusted for their effect at startup.
-pub(super) fn page(report: &Report, problems: &[Problem]) -> Page {
+pub(super) fn page(report: &Report, problems: &[Problem], other: Option<&Cause>) -> Page {
     let mut page = Page::default();
     let folder = report.folder.as_deref();
     let totals = report.totals();
@@ -21,6 +21,7 @@ pub(super) fn page(report: &Report, problems: &[Problem]) -> Page {
         (0, _) => page.line(format!("All {files} are intact."), Tone::Heading),
         _ => page.line(format!("{} in {files}", counted(causes, "problem", "problems")), worst.and_then(Tone::of)),
     }
+    page.other_problem(other);
     list(problems, report, &mut page);
     page.gap();
     page.rows(checked(report));

@@ -89,11 +89,11 @@ impl<'a> Document<'a> {
 }
 
 impl<'a> CopyReport<'a> {
-    fn of(Verified { path, report, problems }: &'a Verified) -> Self {
+    fn of(Verified { path, report, problems, .. }: &'a Verified) -> Self {
         Self {
             path: path.to_string_lossy().into_owned(),
             directory: report.folder.as_deref().map(|f| f.to_string_lossy().into_owned()),
-            verdict: verdict(report),
+            verdict: verdict(report, problems),
             checked: report.totals(),
             counts: report.problems.all_counts(),
             at_start: report.at_start.iter().map(Start::of).collect(),
@@ -165,8 +165,8 @@ impl File {
 }
 
 /// In one word, as `info` has it: `inconsistent` reads well and breaks a rule.
-pub(super) fn verdict(report: &Report) -> &'static str {
-    match report.problems.worst() {
+pub(super) fn verdict(report: &Report, problems: &[Problem]) -> &'static str {
+    match problems.iter().map(|problem| problem.severity).max() {
         Some(Severity::Error) if report.is_damaged() => "damaged",
         Some(Severity::Error) => "inconsistent",
         Some(Severity::Warning) => "warnings",

@@ -4,8 +4,9 @@
 mod damage;
 
 use super::{ClusterReport, Comparison, CopyReport, ForkReport, MemberReport, VoterList};
-use crate::audit::bootstrap_server;
+use crate::audit::{bootstrap_server, is_of_copy};
 use crate::compare::{AtStake, Election, Unseen, Verdict};
+use crate::diagnosis::first_problem;
 use crate::ids::NodeId;
 use crate::image::State;
 use crate::kafka::levels::{LevelText, MINIMUM_4X};
@@ -152,6 +153,30 @@ impl<'a> Names<'a> {
         self.cluster.best.copy
     }
 
+    /// The answer with what the audit finds in copies that agree.
+    pub(super) fn audited(&self) -> Option<Answer> {
+        /// More than a quorum has voters.
+        const MOST: usize = 20;
+        let answer = Some(&self.cluster.answer).filter(|answer| answer.severity <= Some(Severity::Info))?;
+        let copies = self.members().map(|member| member.copy);
+        // Older copies of a node are not going to be started.
+        let copies = copies.filter(|at| *at == self.best() || self.node(*at) != self.node(self.best())).take(MOST);
+        let found: Vec<_> =
+            copies.filter_map(|at| Some((at, first_problem(self.states.get(at)?.image().log())?))).collect();
+        if let Some((at, cause)) =
+            found.iter().find(|(_, cause)| cause.problem.severity == Severity::Error && is_of_copy(&cause.problem))
+        {
+            let words = format!("The copies agree, but do not start {} yet. {}", self.name(*at), cause.sentence());
+            return Some(Answer::new(Severity::Error, words).steps(cause.problem.steps.clone()));
+        }
+        let (_, cause) = found.iter().find(|(at, _)| *at == self.best())?;
+        Some(
+            answer
+                .clone()
+                .step_when("also", format!("{} See `kraftlens audit {}`", cause.short(), self.folder(self.best()))),
+        )
+    }
+
     pub(super) fn answer(&self, is_partial: bool) -> Answer {
         let copies: Vec<usize> = self.members().map(|member| member.copy).collect();
         let count = copies.len();
@@ -164,7 +189,8 @@ impl<'a> Names<'a> {
         if !copies.iter().any(|copy| self.has_log(*copy)) {
             let is_gone = copies.iter().filter_map(|copy| self.copy(*copy)).any(|copy| copy.errors > 0);
             return match is_gone {
-                true => Answer::new(Severity::Error, "None of these nodes has its metadata log any more."),
+                true => Answer::new(Severity::Error, "None of these nodes has its metadata log any more.")
+                    .step("look for a complete copy before any node starts: without one they form an empty cluster"),
                 false => Answer::new(None, "None of these nodes has ever started."),
             };
         }
@@ -203,11 +229,16 @@ impl<'a> Names<'a> {
 
     /// Nothing stands against a start.
     fn agreed(&self, count: usize) -> Answer {
-        let Election { removed, observers, .. } = &self.cluster.election;
+        let Election { removed, observers, voters, here, needed, .. } = &self.cluster.election;
+        let absent: Vec<NodeId> = voters.iter().copied().filter(|id| *needed > 0 && !here.contains(id)).collect();
         let were = if removed.len() == 1 { "was" } else { "were" };
         let answer = Answer::new(
             None,
             match removed.as_slice() {
+                [] if !absent.is_empty() => format!(
+                    "The {count} copies agree and can elect a leader. The log of voter {} is not here.",
+                    listed(&absent)
+                ),
                 [] => format!("The {count} copies agree. Start the nodes; nothing needs to be copied or wiped."),
                 all => format!(
                     "The {count} copies agree. Start all nodes but {}, which {were} removed from the voters.",

@@ -222,6 +222,18 @@ impl Comparison {
         }
     }
 
+    /// Adds what the audit finds, for commands that show nothing but the comparison.
+    pub(crate) fn audited(mut self, states: &[State]) -> Self {
+        let answers: Vec<_> =
+            self.clusters.iter().map(|cluster| Names { comparison: &self, cluster, states }.audited()).collect();
+        for (cluster, answer) in self.clusters.iter_mut().zip(answers) {
+            if let Some(answer) = answer {
+                cluster.answer = answer;
+            }
+        }
+        self
+    }
+
     fn members(cluster: &ClusterReport) -> impl Iterator<Item = usize> {
         cluster.histories.iter().flat_map(|history| &history.copies).map(|member| member.copy)
     }

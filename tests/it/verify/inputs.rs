@@ -150,8 +150,8 @@ fn indexes_are_held_against_their_segment() {
         let (folder, _) = usual();
         folder.beside(name, &bytes);
         let report = folder.report();
-        let expected: &[_] = if wrong { &[(Severity::Warning, Code::BadIndex)] } else { &[] };
-        codes(&report, expected);
+        codes(&report, &[]);
+        assert_eq!(remarks(&report, Code::BadIndex), u64::from(wrong));
         let file = report.files.iter().find(|f| f.path.ends_with(name)).unwrap();
         assert_eq!(file.entries, entries, "{name} {bytes:?}");
     }
@@ -180,7 +180,7 @@ fn producer_state_of_a_metadata_log_is_empty() {
     {
         let (folder, _) = usual();
         folder.beside(name, damaged);
-        codes(&folder.report(), &[(Severity::Warning, Code::BadIndex)]);
+        assert_eq!(remarks(&folder.report(), Code::BadIndex), 1);
     }
 }
 

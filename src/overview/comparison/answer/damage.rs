@@ -2,11 +2,11 @@
 //! whole.
 
 use super::{Answer, Names};
+use crate::diagnosis::cut_before;
 use crate::ids::{NodeId, Offset};
 use crate::problem::{Problem, Severity, Step};
-use crate::text::{listed, shell_word};
+use crate::text::listed;
 use crate::verify::{self, Does, hindrances};
-use std::path::Path;
 
 impl<'a> Names<'a> {
     /// Copies that are damaged, where the others have all that they had.
@@ -57,16 +57,9 @@ impl<'a> Names<'a> {
             let words = format!("No controller stays up with the log of {names}: {}.", problem.summary);
             let answer = Answer::new(Severity::Error, words).step(save);
             let whole_end = best.and_then(|best| self.copy(best)?.last_offset);
-            // Checked with Kafka 4.4.0: a node starts with a log that was cut so.
-            if let Some((file, end)) = self.before(copy, problem).filter(|(_, end)| Some(end.0) > whole_end) {
-                let log = shell_word(&file.to_string_lossy()).into_owned();
-                let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
-                return answer
-                    .step(format!("make a log that ends before the record: `kraftlens carve {log} --to {end} --out cut/`"))
-                    .step(format!(
-                        "before any node starts, put it in place of {name} on every voter, and move all later *.log files \
-                         and snapshots away: what came after offset {end} is lost"
-                    ));
+            let cut = self.states.get(copy).and_then(|state| cut_before(state.image().log(), problem));
+            if let Some((_, [carve, replace])) = cut.filter(|(end, _)| Some(end.0) > whole_end) {
+                return answer.step(carve).step(replace);
             }
             return match best.and_then(|best| Some((self.folder(best), self.copy(best)?.last_offset?))) {
                 Some((whole, end)) => answer.step(format!(
@@ -102,15 +95,6 @@ impl<'a> Names<'a> {
     fn kept(&self, at: usize) -> Option<Offset> {
         let recovery = self.states.get(at)?.image().log().recovery()?;
         recovery.ok().map(|recovery| recovery.end)
-    }
-
-    /// The segment with a record, and the last offset before the batch that it is in.
-    fn before(&self, at: usize, problem: &Problem) -> Option<(&'a Path, Offset)> {
-        let (log, offset) = (self.states.get(at)?.image().log(), problem.place.offset?);
-        let file = log.segments().iter().find(|file| Some(file.path()) == problem.place.file.as_ref())?;
-        let batch = log.batches_of(file).find(|batch| batch.header().last_offset() >= offset)?;
-        let end = batch.header().base_offset.plus(-1);
-        (end >= Offset(0)).then_some((&**file.path(), end))
     }
 
     /// What stops a controller that reads all of a copy.

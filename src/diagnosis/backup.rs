@@ -1,0 +1,72 @@
+//! What a copy is worth as a backup.
+
+use crate::ids::Offset;
+use crate::image::State;
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::secrets::is_secret_config;
+use crate::problem::{Code, Problem, Severity};
+use crate::text::{counted, listed};
+use serde::Serialize;
+
+/// What a copy is worth as a backup.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Backup {
+    /// No record is missing up to this offset; null if the beginning is missing.
+    pub complete_up_to: Option<Offset>,
+    /// What a node needs in addition to start from it.
+    pub missing: Vec<&'static str>,
+    /// Passwords and keys in the current configs, which are stored in plain text.
+    pub secret_configs: usize,
+    pub scram_credentials: usize,
+}
+
+impl Backup {
+    pub fn of(state: &State) -> Self {
+        let (image, log) = (state.image(), state.image().log());
+        let is_in_snapshot =
+            |problem: &&Problem| log.checkpoint().is_some_and(|file| problem.place.file.as_ref() == Some(file.path()));
+        let gap = log.missing().filter(|problem| problem.code != Code::MissingEnd);
+        let lacks_start = gap.is_some_and(|gap| matches!(gap.code, Code::HistoryMissing | Code::StateBeforeUnknown))
+            || log.problems().kept().iter().filter(is_in_snapshot).any(|problem| problem.severity == Severity::Error);
+        let first_lost =
+            gap.and_then(|gap| gap.lost.as_ref().and_then(|lost| Some(lost.offsets?.0)).or(gap.place.offset));
+        let end = first_lost.map(|first| first.plus(-1)).into_iter().fold(image.provenance().offset, Offset::min);
+        let needed = [
+            (log.side_files().meta_properties.is_none(), "meta.properties"),
+            (lacks_start, "a complete snapshot"),
+            (image.kraft_level() == Some(0), "controller.quorum.voters"),
+        ];
+        let configs =
+            image.configs().iter().flat_map(|(resource, all)| all.iter().map(|config| (resource.kind, config)));
+        let secrets = configs.filter(|(kind, (key, at))| {
+            image.config_value(**at).is_some_and(|value| is_secret_config(ConfigResourceType(*kind), key, &value))
+        });
+        Self {
+            complete_up_to: (!lacks_start && end >= Offset(0)).then_some(end),
+            missing: needed.into_iter().filter_map(|(is_missing, what)| is_missing.then_some(what)).collect(),
+            secret_configs: secrets.count(),
+            scram_credentials: image.scram().len(),
+        }
+    }
+
+    pub fn words(&self) -> String {
+        let mut parts = vec![
+            self.complete_up_to
+                .map_or_else(|| "no complete state".to_owned(), |end| format!("complete up to offset {end}")),
+        ];
+        if !self.missing.is_empty() {
+            parts.push(format!("a start also needs {}", listed(&self.missing)));
+        }
+        parts.push(match (self.secret_configs, self.scram_credentials) {
+            (0, 0) => "the current state holds no secrets".to_owned(),
+            (configs, users) => format!(
+                "holds {} in plain text and {}",
+                counted(configs, "secret config", "secret configs"),
+                counted(users, "SCRAM credential", "SCRAM credentials")
+            ),
+        });
+        parts.join("; ")
+    }
+}

@@ -1,0 +1,208 @@
+//! What must hold for the diagnosis of any directory, and for real clusters at every moment of their restarts.
+
+use crate::cli::{arg, kraftlens};
+use crate::started::{copy_folder, starts};
+use crate::support::{project, samples, walk};
+use kraftlens::audit::{Effort, Parameters};
+use kraftlens::diagnosis::{Backup, Diagnosis, Situation, judge_files, look};
+use kraftlens::ids::Offset;
+use kraftlens::image::State;
+use kraftlens::log::{Base, Log, Options, ServerProperties};
+use kraftlens::problem::{Code, Severity, Step};
+use kraftlens::verify::verify;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+const METADATA: &str = "__cluster_metadata-0";
+
+fn case(name: &str) -> PathBuf {
+    project().join("tests/cases").join(name)
+}
+
+fn open(path: &Path) -> Arc<Log> {
+    Arc::new(Log::open(path, &Options::default()).unwrap())
+}
+
+fn diagnose(log: &Arc<Log>, parameters: &Parameters) -> Diagnosis {
+    Diagnosis::of(&look(log, parameters, Effort::First, &()).unwrap())
+}
+
+fn codes(diagnosis: &Diagnosis) -> Vec<&'static str> {
+    diagnosis.problems.iter().map(|cause| cause.problem.code.as_str()).collect()
+}
+
+/// The diagnosis of a changed copy of a directory.
+fn changed(from: &Path, change: impl Fn(&Path)) -> Diagnosis {
+    let folder = tempfile::tempdir().unwrap();
+    let node = folder.path().join("node");
+    copy_folder(from, &node);
+    change(&node);
+    diagnose(&open(&node), &Parameters::default())
+}
+
+#[test]
+fn the_diagnosis_agrees_with_kafka_and_with_verify() {
+    let mut wrong = Vec::new();
+    for start in starts() {
+        // Several copies are the business of `compare`.
+        let Ok(report) = verify(&start.path, &Options::default(), &mut |_| {}) else { continue };
+        let image = report.state.as_ref().unwrap().image();
+        let diagnosis = diagnose(image.log(), &Parameters::default());
+        let is_healthy = diagnosis.problems.is_empty() && diagnosis.caveat.is_none();
+        let is_up = start.kafka["start"] == "up";
+        if is_healthy && !is_up {
+            wrong.push(format!("{}: healthy, but Kafka {}", start.name, start.kafka["start"]));
+        }
+        let files = judge_files(&report.problems, image);
+        if let Some(problem) = files.iter().find(|problem| is_healthy && problem.severity > Severity::Info) {
+            wrong.push(format!("{}: healthy, but verify finds {}", start.name, problem.code));
+        }
+        for problem in diagnosis.problems.iter().map(|cause| &cause.problem) {
+            // Kafka was given an identity where a directory has none.
+            let refuses = problem.kafka.as_deref() == Some("refuses to start") && problem.code != Code::NoIdentity;
+            let empties = |step: &Step| step.what.contains("it copies the log") && step.when != Some(Step::LED);
+            if problem.steps.is_empty() || refuses && is_up || problem.steps.iter().any(empties) {
+                wrong.push(format!("{}: {problem:?}", start.name));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn commands_that_check_a_part_point_to_the_rest() {
+    for (command, broken, sound) in [
+        ("verify", "KF-04-level-too-old-for-the-software/level-6", "RF-10-checkpoint-ahead-of-its-log/one-of-three"),
+        (
+            "disks",
+            "KF-03-one-unknown-record-among-good-ones/unknown-type",
+            "NB-03-one-voter-left-of-three/controller-4",
+        ),
+        ("compare", "NB-13-sound-disks-after-a-cold-start", "restarts/kafka-4.4.0"),
+    ] {
+        assert!(kraftlens([command, arg(&case(broken))]).out.contains("kraftlens audit"), "{command}");
+        let ran = kraftlens([command, arg(&case(sound))]);
+        assert!(ran.status == 0 && !ran.out.contains("kraftlens audit"), "{}", ran.out);
+    }
+}
+
+#[test]
+fn no_step_needs_a_leader_where_there_is_none() {
+    let needs_leader = |diagnosis: &Diagnosis| {
+        let mut steps = diagnosis.problems.iter().flat_map(|cause| &cause.problem.steps);
+        steps.any(|step| step.when.is_none() && step.what.contains("--bootstrap-"))
+    };
+    let state = r#"{"clusterId":"","leaderId":-1,"leaderEpoch":900,"votedId":-1,"appliedOffset":0,"currentVoters":[],"data_version":0}"#;
+    for name in ["BR-42-leaderless-partitions", "BR-54-migration-left-a-broker", "KF-07-values-that-brokers-ignore"] {
+        assert!(needs_leader(&changed(&case(name), |_| {})), "{name}");
+        let diagnosis =
+            changed(&case(name), |node| fs::write(node.join(METADATA).join("quorum-state"), state).unwrap());
+        assert!(matches!(diagnosis.situation, Situation::NoLeader { .. }) && !needs_leader(&diagnosis), "{name}");
+        assert_eq!(codes(&diagnosis)[0], "failed-elections");
+    }
+}
+
+/// Three combined nodes were stopped together, killed, suspended and stopped in turn. A copy can be taken at any time.
+#[test]
+fn restarts_of_a_healthy_cluster_raise_no_alarm() {
+    let mut parameters = Parameters::default();
+    parameters.given.earlier = true;
+    for node in ["restarts/kafka-4.4.0/k3", "restarts/kafka-3.7.2/k3"] {
+        let log = open(&case(node));
+        // An idle batch has 72 bytes.
+        for batch in log.batches().filter(|batch| !batch.in_checkpoint() && batch.bytes().len() > 72) {
+            let at = batch.header().last_offset();
+            let then = Arc::new(log.again(Some(at), Base::Newest).unwrap());
+            assert_eq!(codes(&diagnose(&then, &parameters)), [""; 0], "{node} at {at}");
+        }
+    }
+}
+
+#[test]
+fn a_partial_copy_has_one_problem() {
+    let node = case("restarts/kafka-4.4.0/k1");
+    let log = |node: &Path| node.join(METADATA).join("00000000000000000000.log");
+    for diagnosis in [
+        changed(&node, |node| fs::remove_file(log(node)).unwrap()),
+        changed(&node, |node| fs::write(log(node), "").unwrap()),
+        changed(&node, |node| fs::remove_dir_all(node.join(METADATA)).unwrap()),
+    ] {
+        assert_eq!((codes(&diagnosis), &diagnosis.situation), (vec!["missing-end"], &Situation::LogGone));
+    }
+}
+
+/// Deleting partition.metadata repairs the metadata directory, but turns a topic partition into a stray.
+#[test]
+fn advice_for_the_metadata_is_not_applied_to_partitions() {
+    let append = |text: &'static str| {
+        changed(&case("restarts/kafka-4.4.0/k1"), |node| {
+            for file in walk(node).iter().filter(|file| file.ends_with("partition.metadata")) {
+                fs::write(file, fs::read_to_string(file).unwrap() + text).unwrap();
+            }
+        })
+    };
+    assert_eq!(codes(&append("garbage")), ["bad-side-file"; 2]);
+    assert_eq!(codes(&append("\r")), [""; 0]);
+}
+
+#[test]
+fn only_brokers_mind_other_directories() {
+    let with_notes =
+        |node: &str| codes(&changed(&samples().join(node), |node| fs::create_dir(node.join("notes")).unwrap()));
+    assert_eq!(with_notes("kafka-4.4.0-dynamic/broker-1/d1"), ["unexpected-directory"]);
+    assert_eq!(with_notes("kafka-4.4.0-dynamic/controller-3001"), [""; 0]);
+}
+
+#[test]
+fn roles_and_directories_of_a_configuration_are_checked() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("server.properties");
+    let log = open(&samples().join("kafka-4.4.0-dynamic/broker-1"));
+    let right = "node.id=1\nprocess.roles=broker\nlog.dirs=/a/d1,/a/d2\ncontroller.quorum.bootstrap.servers=lb:9093\n";
+    for (line, is_wrong) in [
+        ("", false),
+        ("log.dirs=/x,/y", false),
+        ("log.dirs=/a/d2,/a/d1\nmetadata.log.dir=/a/d1", false),
+        ("log.dirs=/a/d2,/a/d1", true),
+        ("metadata.log.dir=/a/new", true),
+        ("log.dirs=/a/d1", true),
+        ("process.roles=controller", true),
+    ] {
+        fs::write(&file, format!("{right}{line}")).unwrap();
+        let parameters = Parameters { properties: ServerProperties::read(&file).ok(), ..Parameters::default() };
+        assert_eq!(
+            codes(&diagnose(&log, &parameters)),
+            Vec::from_iter(is_wrong.then_some("server-properties")),
+            "{line}"
+        );
+    }
+}
+
+#[test]
+fn a_backup_says_how_far_it_goes_and_what_it_holds() {
+    let backup = |name| Backup::of(&State::read(open(&case(name))));
+    let secrets = backup("BR-49-tokens-and-secrets");
+    assert_eq!((secrets.secret_configs, secrets.scram_credentials, secrets.missing[0]), (3, 1, "meta.properties"));
+    assert_eq!(backup("BR-09-checksum-fault").complete_up_to, Some(Offset(5)));
+    assert_eq!(backup("BR-08-log-starts-above-zero/a").complete_up_to, None);
+    let whole = backup("NB-03-one-voter-left-of-three/controller-1");
+    assert_eq!((whole.complete_up_to, whole.missing.len()), (Some(Offset(149)), 0));
+}
+
+/// BR-54: the migration is finished, and broker 2 was left in ZooKeeper mode. KF-10: it is still going on.
+#[test]
+fn preflight_and_audit_agree_on_a_migration() {
+    use kraftlens::preflight::{Cluster, Given};
+    let left = |name| Cluster::of(State::read(open(&case(name))).image(), &Given::default()).left_behind;
+    assert_eq!(left("BR-54-migration-left-a-broker"), [2]);
+    assert_eq!(left("KF-10-migration-state-that-skipped-its-steps/in-order"), [0; 0]);
+}
+
+#[test]
+fn a_snapshot_must_not_lose_an_acl() {
+    use crate::made::{DENY, cluster, no_acl, state};
+    let without = state(&[cluster(), vec![no_acl(DENY)]].concat());
+    assert!(kraftlens::verify::lost_object(&state(&cluster()), &without).is_some());
+    assert_eq!(kraftlens::verify::lost_object(&without, &without), None);
+}
