@@ -45,6 +45,7 @@ fn cluster(level: i16) -> Cluster {
         static_voters: StaticVoters { ids: Vec::new(), source: VoterSource::Nowhere },
         live_voters: Some(vec![1, 2, 3]),
         migrates: false,
+        left_behind: Vec::new(),
     }
 }
 
