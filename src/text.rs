@@ -33,5 +33,5 @@ pub use properties::properties;
 pub use quoted::Quoted;
 pub use shell::{shell_comment, shell_word};
 pub use time::{Clock, JavaTime, NotATime, Rfc3339, Utc, parse_time};
-pub use when::{NoMoment, parse_when};
+pub use when::{NoMoment, TypedTime, parse_when};
 pub use width::{PadLeft, PadRight, display_width};

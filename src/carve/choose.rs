@@ -3,15 +3,16 @@
 use super::runs::bytes_of;
 use super::{Batch, Carving, Of};
 use crate::ids::{Epoch, Offset, Position};
+use crate::log::Moment;
 use std::io::{self, Write};
 
 /// What is wanted of the batches that were found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Choice {
-    /// Batches that end before this offset are left out.
-    pub from: Option<Offset>,
-    /// Batches that begin after this offset are left out.
-    pub to: Option<Offset>,
+    /// Batches that end before this offset or time are left out.
+    pub from: Option<Moment>,
+    /// Batches that begin after this offset or time are left out.
+    pub to: Option<Moment>,
     /// The epochs that are taken; all when there is none.
     pub epochs: Vec<Epoch>,
     /// The runs that are taken, from 0, whatever they are part of. When there is none: all runs of
@@ -45,8 +46,14 @@ impl Carving {
                 choice.runs.contains(&run)
             };
             of_run
-                && choice.from.is_none_or(|from| found.last_offset >= from)
-                && choice.to.is_none_or(|to| found.base_offset <= to)
+                && choice.from.is_none_or(|from| match from {
+                    Moment::Offset(from) => found.last_offset >= from,
+                    Moment::Time(from) => found.time >= from,
+                })
+                && choice.to.is_none_or(|to| match to {
+                    Moment::Offset(to) => found.base_offset <= to,
+                    Moment::Time(to) => found.time <= to,
+                })
                 && (choice.epochs.is_empty() || choice.epochs.contains(&found.epoch))
         };
         let mut all: Vec<Batch> = self.batches.iter().filter(wanted).copied().collect();

@@ -5,13 +5,12 @@ use super::incomplete::Warnings;
 use super::unread::closed_words;
 use super::when::{When, when};
 use crate::error::{Error, ErrorKind, Place, Result};
-use crate::ids::Offset;
 use crate::image::State;
 use crate::log::{Base, Log, Moment, Options, Trust, metadata_folders};
 use crate::problem::Problems;
 use crate::schema::{Given, Schemas, Skipped};
 use crate::source::{Archives, Opening};
-use crate::text::{Rfc3339, parse_time, shell_word};
+use crate::text::{Rfc3339, shell_word};
 use crate::tree::Secrets;
 use clap::{Args, ValueEnum};
 use std::collections::BTreeMap;
@@ -360,20 +359,6 @@ impl Common {
 
     pub(crate) fn secrets(&self) -> Secrets {
         if self.reveal { Secrets::Revealed } else { Secrets::Masked }
-    }
-}
-
-/// Reads a moment: an offset or a time.
-pub(crate) fn moment(text: &str) -> std::result::Result<Moment, String> {
-    if let Ok(offset) = text.parse() {
-        return Ok(Moment::Offset(Offset(offset)));
-    }
-    match parse_time(text) {
-        Ok(time) => Ok(Moment::Time(time)),
-        Err(_) => {
-            Err("expected an offset, a time (2026-01-01T14:00:00Z, 2026-01-01, yesterday, -2h) or last-healthy"
-                .to_owned())
-        }
     }
 }
 

@@ -46,7 +46,6 @@ mod sheet;
 mod shell;
 mod signal;
 mod suggest;
-mod times;
 mod tree;
 mod unread;
 mod verify;
@@ -178,7 +177,7 @@ pub fn main() -> ExitCode {
 }
 
 fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u8 {
-    let (args, counted) = times::settle(args.into_iter().collect());
+    let args: Vec<OsString> = args.into_iter().collect();
     let name = named(&args);
     let words = args.iter().skip(1);
     let words: Vec<_> = words.map(|word| word.to_string_lossy().into()).collect();
@@ -190,7 +189,6 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     };
     console.color(cli.common.color);
     let is_before = cli.command.is_some() && cli.at.at.is_some();
-    counted.into_iter().for_each(|words| cli.common.note(words));
     let settled = cli.common.load().map_err(Failure::from).and_then(|()| cli.settle(path(&matches)));
     let common = cli.common.clone();
     let is_paged = console.terminal && !common.no_pager && has_end(&matches);
@@ -224,7 +222,8 @@ impl Cli {
 /// The first input path.
 fn path(matches: &ArgMatches) -> &Path {
     let command = matches.subcommand().map_or(matches, |(_, command)| command);
-    let mut paths = ["path", "paths"].into_iter().filter_map(|id| command.try_get_many::<PathBuf>(id).ok().flatten());
+    let mut paths =
+        ["path", "paths", "snapshot"].into_iter().filter_map(|id| command.try_get_many::<PathBuf>(id).ok().flatten());
     paths.find_map(|mut paths| paths.next()).map_or(Path::new("."), PathBuf::as_path)
 }
 

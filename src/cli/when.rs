@@ -1,18 +1,21 @@
 //! A point in time as every command takes it: an offset, a time, or the last one at which nothing was wrong.
 
-use super::common::{Common, moment};
+use super::common::Common;
 use super::outcome::{Failure, usage};
 use crate::ids::Offset;
 use crate::log::Moment;
 use crate::overview;
+use crate::text::{TypedTime, Utc};
 use std::path::Path;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum When {
     At(Moment),
-    /// The last one without a problem.
+    /// Counted from the last record.
+    Relative(TypedTime),
+    /// The last offset without a problem.
     LastHealthy,
-    /// That of the last record.
+    /// The last record.
     End,
 }
 
@@ -20,15 +23,31 @@ pub(crate) fn when(text: &str) -> Result<When, String> {
     match text {
         "last-healthy" => Ok(When::LastHealthy),
         "end" => Ok(When::End),
-        _ => moment(text).map(When::At),
+        _ => match (text.parse(), text.parse()) {
+            (Ok(offset), _) => Ok(When::At(Moment::Offset(Offset(offset)))),
+            (_, Ok(TypedTime::Exact(time))) => Ok(When::At(Moment::Time(time))),
+            (_, Ok(time)) => Ok(When::Relative(time)),
+            _ => Err("expected an offset, a time (2026-01-01T14:00:00Z, yesterday, -2h) or last-healthy".to_owned()),
+        },
     }
 }
 
 impl When {
-    /// What it is in the log at a path.
+    /// Resolves it against the log at a path.
     pub(crate) fn moment(self, path: &Path, common: &Common) -> Result<Moment, Failure> {
         match self {
             Self::At(moment) => Ok(moment),
+            Self::Relative(time) => {
+                let log = common.as_of(None).open(path)?;
+                let last = log.batches().rev().find(|batch| batch.counts());
+                let end = last
+                    .ok_or_else(|| usage("the log has no record to count a relative time from"))?
+                    .header()
+                    .max_timestamp;
+                let time = time.resolve(end, end);
+                common.note(format!("the log ends at {}, so the requested time is {}", Utc(end), Utc(time)));
+                Ok(Moment::Time(time))
+            }
             Self::End => {
                 let log = common.as_of(None).open(path)?;
                 Ok(Moment::Offset(log.end().map_or(Offset(-1), |end| end.plus(-1))))

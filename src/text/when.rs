@@ -21,42 +21,64 @@ impl fmt::Display for NoMoment {
 
 impl std::error::Error for NoMoment {}
 
-/// Reads a point in time beside a log that ends at `last`, while the moment `here` is looked at: RFC 3339; a
-/// date and a time of day, either of which may be missing; `today` and `yesterday`, the last two days of
-/// the log; `-2h30m` and `+10s`, counted from here. A time of day alone is that of the day of `here`, or of
-/// the day before when the log does not go so far. What names no zone is in UTC.
+/// A time as typed, which may be relative to the log. The numbers are milliseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TypedTime {
+    /// RFC 3339, or a date with an optional time of day.
+    Exact(Timestamp),
+    /// `-2h30m`, `+10s`.
+    Shift(i64),
+    /// `today`, `yesterday 14:00`: counted from the last midnight in the log.
+    FromMidnight(i64),
+    /// `14:00`.
+    TimeOfDay(i64),
+}
+
+impl std::str::FromStr for TypedTime {
+    type Err = NoMoment;
+
+    fn from_str(text: &str) -> Result<Self, NoMoment> {
+        let text = text.trim();
+        if let Ok(time) = parse_time(text) {
+            return Ok(Self::Exact(time));
+        }
+        if let Some(span) = text.strip_prefix(['-', '+']) {
+            let span = span_of(span)?;
+            return Ok(Self::Shift(if text.starts_with('-') { span.saturating_neg() } else { span }));
+        }
+        let (day, clock) = text.split_once([' ', 'T']).unwrap_or((text, ""));
+        let time = if clock.trim().is_empty() { 0 } else { clock_of(clock.trim())? };
+        match (day, parse_time(&format!("{day}T00:00:00Z"))) {
+            ("today", _) => Ok(Self::FromMidnight(time)),
+            ("yesterday", _) => Ok(Self::FromMidnight(time.saturating_sub(DAY))),
+            (_, Ok(start)) => Ok(Self::Exact(Timestamp(start.0.saturating_add(time)))),
+            _ => clock_of(text).map(Self::TimeOfDay),
+        }
+    }
+}
+
+impl TypedTime {
+    /// The time that is meant at `here`, in a log that ends at `last`. A time of day past the end means the day before.
+    pub fn resolve(self, here: Timestamp, last: Timestamp) -> Timestamp {
+        let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY));
+        Timestamp(match self {
+            Self::Exact(time) => time.0,
+            Self::Shift(span) => here.0.saturating_add(span),
+            Self::FromMidnight(span) => midnight(last).saturating_add(span),
+            Self::TimeOfDay(time) => {
+                let today = midnight(here).saturating_add(time);
+                today.saturating_sub(if today > last.0 { DAY } else { 0 })
+            }
+        })
+    }
+}
+
+/// Parses and resolves a [`TypedTime`].
 ///
 /// # Errors
-/// When it is none of these.
+/// If the text is not a time.
 pub fn parse_when(text: &str, here: Timestamp, last: Timestamp) -> Result<Timestamp, NoMoment> {
-    let text = text.trim();
-    if let Ok(time) = parse_time(text) {
-        return Ok(time);
-    }
-    if let Some(span) = text.strip_prefix(['-', '+']) {
-        let span = span_of(span)?;
-        let back = text.starts_with('-');
-        let moved = if back { span.saturating_neg() } else { span };
-        return Ok(Timestamp(here.0.saturating_add(moved)));
-    }
-    let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY));
-    let (day, clock) = text.split_once([' ', 'T']).unwrap_or((text, ""));
-    let day_start = match day {
-        "today" => midnight(last),
-        "yesterday" => midnight(last).saturating_sub(DAY),
-        _ => match parse_time(&format!("{day}T00:00:00Z")) {
-            Ok(start) => start.0,
-            Err(_) if clock.is_empty() => {
-                let time = clock_of(day)?;
-                let today = midnight(here).saturating_add(time);
-                let beyond = today > last.0;
-                return Ok(Timestamp(today.saturating_sub(if beyond { DAY } else { 0 })));
-            }
-            Err(_) => return Err(NoMoment),
-        },
-    };
-    let time = if clock.trim().is_empty() { 0 } else { clock_of(clock.trim())? };
-    Ok(Timestamp(day_start.saturating_add(time)))
+    Ok(text.parse::<TypedTime>()?.resolve(here, last))
 }
 
 /// `14:00`, `14:00:05.250`: milliseconds since midnight.

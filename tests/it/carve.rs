@@ -182,7 +182,8 @@ fn offsets_choose_batches_and_holes_are_told() {
     }
     let carving = carved(&dump);
     let bases = |from: Option<i64>, to: Option<i64>| -> (Vec<i64>, Vec<(Offset, Offset)>) {
-        let chosen = carving.choose(&Choice { from: from.map(Offset), to: to.map(Offset), ..Choice::default() });
+        let at = |offset| kraftlens::log::Moment::Offset(Offset(offset));
+        let chosen = carving.choose(&Choice { from: from.map(at), to: to.map(at), ..Choice::default() });
         let bases = chosen.batches.iter().map(|b| b.found.base_offset.0);
         (bases.collect(), chosen.holes)
     };

@@ -8,8 +8,10 @@ use super::common::Common;
 use super::console::Console;
 use super::outcome::{Answer, Outcome, usage};
 use super::progress::Progress;
+use super::when::{When, when};
 use crate::carve::{Carving, Choice, carve};
-use crate::ids::{Epoch, Offset};
+use crate::ids::{Epoch, Timestamp};
+use crate::log::Moment;
 use crate::source::{Opening, Source};
 use clap::{Args, ValueEnum};
 use std::path::PathBuf;
@@ -48,12 +50,12 @@ pub(crate) struct CarveArgs {
     force: bool,
 
     /// Only batches from this offset or time on
-    #[arg(long, value_name = "OFFSET", requires = "out")]
-    from: Option<u64>,
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true, requires = "out")]
+    from: Option<When>,
 
     /// Only batches up to this offset or time
-    #[arg(long, value_name = "OFFSET", requires = "out")]
-    to: Option<u64>,
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true, requires = "out")]
+    to: Option<When>,
 
     /// Only batches of this leader epoch (repeatable)
     #[arg(long, value_name = "EPOCH", requires = "out")]
@@ -76,7 +78,13 @@ enum CarveFormat {
 
 impl CarveArgs {
     fn choice(&self, carving: &Carving) -> Result<Choice, super::outcome::Failure> {
-        let offset = |n: u64| Offset(i64::try_from(n).unwrap_or(i64::MAX));
+        let end = carving.batches.iter().map(|batch| batch.found.time).max().unwrap_or(Timestamp(0));
+        let moment = |when| match when {
+            When::At(moment) => Ok(moment),
+            When::Relative(time) => Ok(Moment::Time(time.resolve(end, end))),
+            When::End => Ok(Moment::Time(end)),
+            When::LastHealthy => Err(usage("carve does not replay the log, so it cannot find last-healthy")),
+        };
         let mut runs = Vec::new();
         for n in &self.run {
             match n.checked_sub(1).filter(|n| *n < carving.runs.len()) {
@@ -88,8 +96,8 @@ impl CarveArgs {
             }
         }
         Ok(Choice {
-            from: self.from.map(offset),
-            to: self.to.map(offset),
+            from: self.from.map(moment).transpose()?,
+            to: self.to.map(moment).transpose()?,
             epochs: self.epoch.iter().map(|n| Epoch(i32::try_from(*n).unwrap_or(i32::MAX))).collect(),
             runs,
         })

@@ -54,11 +54,11 @@ pub(crate) struct RecordsArgs {
     object: Option<Query>,
 
     /// Start at this offset or time; `end` with --follow
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = select::start, allow_negative_numbers = true)]
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = select::start, allow_hyphen_values = true)]
     from: Option<Start>,
 
     /// Stop at this offset or time
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_negative_numbers = true)]
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true)]
     to: Option<When>,
 
     /// Show the bytes of every field as well

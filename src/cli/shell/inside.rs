@@ -68,7 +68,7 @@ impl Commands for Inside {
     }
 
     fn run(&self, seen: &Seen, words: &[String], watch: &Watch) -> String {
-        if words.iter().any(|word| word == "--follow") {
+        if words.iter().any(|word| word == "--follow" || word == "-f") {
             return "In the browser, press F to follow the log.\n".to_owned();
         }
         let mut out = Bounded { bytes: Vec::new(), watch };

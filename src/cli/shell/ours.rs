@@ -7,7 +7,7 @@ use crate::cli::common::Common;
 use crate::cli::console::Console;
 use crate::cli::nodes::{Here, complain_of_no_folder};
 use crate::cli::outcome::{Failure, complain, refuse, usage};
-use crate::cli::{self, Cli, Command, cat, find, ls, times, tree};
+use crate::cli::{self, Cli, Command, cat, find, ls, tree};
 use crate::image::State;
 use crate::text::Escaped;
 use crate::tree::Tree;
@@ -158,10 +158,6 @@ impl<'a> OurShell<'a> {
             args.insert(place, self.path.clone().into_os_string());
         }
         args.insert(0, "kraftlens".into());
-        let (args, counted) = times::settle(args);
-        if let Some(words) = counted {
-            writeln!(console.err, "kraftlens: {words}")?;
-        }
         let matches = self.command.clone().try_get_matches_from(args);
         let read = matches.and_then(|matches| Cli::from_arg_matches(&matches));
         let line = match read {
@@ -200,6 +196,7 @@ impl<'a> OurShell<'a> {
             Some(Command::Tree(args)) if !args.compat => tree::show(&args, here, console)?,
             command => cli::answer(command, None, &common, console)?.failed,
         };
+        cli::outcome::tell_notes(&common, console.err);
         Ok(After::of(failed))
     }
 }

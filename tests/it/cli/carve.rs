@@ -114,3 +114,14 @@ fn the_status_tells_whether_anything_was_found_and_taken() {
         assert_eq!(kraftlens(&wrong).status, 2, "{wrong:?}");
     }
 }
+
+/// Topic doomed is created at 06:04:49 and deleted at 06:04:51.
+#[test]
+fn a_segment_can_end_at_a_time() {
+    let log = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/00000000000000000000.log";
+    for (to, exists) in [("2026-11-30T06:04:50Z", true), ("06:04:53", false)] {
+        let out = tempfile::tempdir().unwrap();
+        assert_eq!(kraftlens(["carve", log, "--to", to, "--out", arg(out.path())]).status, 0);
+        assert_eq!(kraftlens(["cat", arg(out.path()), "topic:doomed"]).status == 0, exists, "{to}");
+    }
+}

@@ -201,3 +201,13 @@ fn a_removed_controller_stays_off() {
     assert_eq!(cluster["election"]["removed"], serde_json::json!([3003]));
     assert!(cluster["headline"].as_str().unwrap().contains("but 3003"), "{cluster}");
 }
+
+/// The log of the sample ends at 06:05:09, and topic doomed was deleted at 06:04:51.
+#[test]
+fn relative_times_count_from_the_copy_that_is_read() {
+    let path = "sample-snapshots/kafka-4.4.0-dynamic";
+    for (from, deletions) in [("yesterday", 1), ("-20s", 1), ("-15s", 0)] {
+        let ran = kraftlens(["history", path, "--from", from, "-o", "jsonl"]);
+        assert_eq!((ran.status, ran.out.matches("topic-deleted").count()), (0, deletions), "{from}: {}", ran.err);
+    }
+}
