@@ -1,26 +1,52 @@
-//! The schemas of JSON documents are made of the types that are written; KRAFTLENS_REWRITE=1 writes them again.
+//! Generates the JSON schemas from the types. KRAFTLENS_REWRITE=1 updates docs/schema.
+
+mod records;
 
 use super::json::VERSION;
-use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
+use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Value, json};
 use std::path::Path;
 
-/// Holds the schema of a command against that of its type.
+fn generator() -> SchemaGenerator {
+    SchemaSettings::draft2020_12().for_serialize().into_generator()
+}
+
+/// Checks that the published schema of a command matches its type.
 pub(super) fn held<T: JsonSchema>(command: &str) {
     held_for::<T>(command, command);
 }
 
-/// The same for several commands that have one form.
+/// The same for several commands that share a schema.
 pub(super) fn held_for<T: JsonSchema>(name: &str, commands: &str) {
-    let generator = SchemaSettings::draft2020_12().for_serialize().into_generator();
-    let mut schema = generator.into_root_schema_for::<T>().to_value();
-    tidy(&mut schema);
+    check_document(name, commands, generator().into_root_schema_for::<T>().to_value());
+}
+
+/// The same for a [`Stream`](super::json::Stream).
+pub(super) fn check_stream<Head: JsonSchema, Item: JsonSchema, Tail: JsonSchema>(command: &str, key: &str) {
+    let mut generator = generator();
+    let list = json!({"properties": {key: generator.subschema_for::<Vec<Item>>()}, "required": [key]});
+    let tail = Tail::json_schema(&mut generator).to_value();
+    let mut schema = generator.into_root_schema_for::<Head>().to_value();
+    for part in [list, tail] {
+        let properties = part["properties"].as_object().cloned().unwrap_or_default();
+        schema["properties"].as_object_mut().unwrap().extend(properties);
+        schema["required"].as_array_mut().unwrap().extend(part["required"].as_array().cloned().unwrap_or_default());
+    }
+    check_document(command, command, schema);
+}
+
+fn check_document(name: &str, commands: &str, mut schema: Value) {
     schema["title"] = format!("kraftlens {commands} -o json").into();
     schema["properties"]["version"] = json!({"const": VERSION});
     if let Some(required) = schema["required"].as_array_mut().filter(|all| !all.contains(&"version".into())) {
         required.insert(0, "version".into());
     }
+    check_file(name, schema);
+}
+
+fn check_file(name: &str, mut schema: Value) {
+    tidy(&mut schema);
     let text = serde_json::to_string_pretty(&schema).unwrap() + "\n";
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/schema").join(name).with_extension("json");
     if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
@@ -30,7 +56,7 @@ pub(super) fn held_for<T: JsonSchema>(name: &str, commands: &str) {
     assert!(written == text, "{} is stale: KRAFTLENS_REWRITE=1 writes it again", path.display());
 }
 
-/// Leaves out what follows from Rust's types, and says where all keys are known.
+/// Drops the bounds of Rust's integer types, and closes objects whose keys are all known.
 fn tidy(schema: &mut Value) {
     match schema {
         Value::Object(fields) => {

@@ -3,7 +3,7 @@
 use super::Cause;
 use crate::analysis::ConfigSource;
 use crate::ids::{Timestamp, Uuid};
-use crate::model::Fields;
+use crate::model::{Fields, Value};
 use crate::problem::{Code, Problem};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use std::borrow::Cow;
@@ -32,6 +32,7 @@ written! {
     Code {"type": "string"}
     ConfigSource {"type": "string"}
     Fields {"type": "object", "additionalProperties": true}
+    Value {"type": ["string", "integer", "number", "boolean", "array", "object", "null"]}
     Problem {"$ref": "tables.json#/$defs/problem"}
     Cause {"$ref": "tables.json#/$defs/problem"}
 }

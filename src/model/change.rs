@@ -1,6 +1,6 @@
 //! What a record did, object by object, and what differs between two states of an object.
 
-use super::{Fields, Form, Id, Kind, Object, Part, TopicNames, Value};
+use super::{Form, Id, Kind, Object, Part, TopicNames, Value};
 use crate::image::{Broker, Change, KRAFT_VERSION, Records, VoterSet};
 use std::borrow::Cow;
 use std::collections::{BTreeSet, HashMap};
@@ -137,20 +137,6 @@ pub struct FieldChange {
 }
 
 impl FieldChange {
-    /// As JSON has it: a side is left out when it has no such object, or not this part of the field.
-    pub fn json(&self, reveal: bool) -> Fields {
-        let mut json = Fields::new().with("name", &*self.name);
-        for (side, value) in [("before", &self.before), ("after", &self.after)] {
-            if let Some(value) = value.clone() {
-                json.add(side, if reveal { value.revealed() } else { value });
-            }
-        }
-        if self.volatile {
-            json.add("volatile", true);
-        }
-        json
-    }
-
     /// Both sides on one line each, safe for a terminal.
     pub fn texts(&self, reveal: bool) -> [Option<String>; 2] {
         [&self.before, &self.after].map(|value| {

@@ -1,97 +1,117 @@
-//! Differences as JSON: one document, or a line for each.
+//! The JSON of `diff`: a head, a stream of changes, and the totals.
 
 use super::Input;
-use super::summary::Counts;
-use crate::cli::json::VERSION;
-use crate::cli::outcome::Failure;
+use super::summary::{Count, Counts, RiskCount};
+use crate::cli::json::{ChangedField, Origin, changed_fields};
 use crate::diff::{Difference, Risk};
-use crate::model::{Fields, origin_columns};
 use crate::overview::Subject;
-use std::io::Write;
+use serde::Serialize;
 
-/// The one document, written as differences come.
-pub(super) struct Document<'a> {
-    inputs: &'a (Input<'a>, Input<'a>),
-    reveal: bool,
-    out: &'a mut dyn Write,
-    begun: bool,
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Head {
+    before: Subject,
+    after: Subject,
+    /// The states are from different clusters, so ids, epochs and addresses are ignored.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    by_name: bool,
 }
 
-impl<'a> Document<'a> {
-    pub(super) fn begin(
-        inputs: &'a (Input<'a>, Input<'a>),
+impl Head {
+    pub(super) fn of((before, after): &(Input<'_>, Input<'_>)) -> Self {
+        let subject = |input: &Input<'_>| Subject::of(&input.state, input.path);
+        Self { before: subject(before), after: subject(after), by_name: after.is_foreign }
+    }
+}
+
+/// An object that differs. With `-o jsonl` each line is one of these.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Change<'a> {
+    /// A kind of tables.json.
+    kind: &'static str,
+    /// In the form that other commands accept: `partition:orders-3`.
+    object: String,
+    /// Its path in the tree.
+    path: String,
+    #[cfg_attr(test, schemars(extend("enum" = crate::diff::Action::ALL.map(crate::diff::Action::name))))]
+    action: &'static str,
+    /// Its path in the first state, if its id was different.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    former_path: Option<String>,
+    fields: Vec<ChangedField<'a>>,
+    /// With `--risk`: worst first, and empty if none is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    risks: Option<Vec<ChangeRisk<'a>>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    before: Option<Origin>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    after: Option<Origin>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct ChangeRisk<'a> {
+    #[cfg_attr(test, schemars(extend("enum" = crate::diff::Danger::ALL.map(crate::diff::Danger::name))))]
+    danger: &'static str,
+    /// Listed in docs/diff.md.
+    code: &'static str,
+    reason: &'a str,
+}
+
+impl<'a> Change<'a> {
+    pub(super) fn of(
+        inputs: &(Input<'_>, Input<'_>),
+        difference: &'a Difference,
+        risks: Option<&'a [Risk]>,
         reveal: bool,
-        out: &'a mut dyn Write,
-    ) -> Result<Self, Failure> {
-        write!(out, "{{\n  \"version\": {VERSION},\n  \"before\": ")?;
-        serde_json::to_writer(&mut *out, &Subject::of(&inputs.0.state, inputs.0.path))?;
-        write!(out, ",\n  \"after\": ")?;
-        serde_json::to_writer(&mut *out, &Subject::of(&inputs.1.state, inputs.1.path))?;
-        if inputs.1.is_foreign {
-            write!(out, ",\n  \"byName\": true")?;
-        }
-        write!(out, ",\n  \"changes\": [")?;
-        Ok(Self { inputs, reveal, out, begun: false })
-    }
-
-    pub(super) fn difference(&mut self, difference: &Difference, risks: Option<&[Risk]>) -> Result<(), Failure> {
-        let joint = if self.begun { "," } else { "" };
-        self.begun = true;
-        write!(self.out, "{joint}\n    ")?;
-        line(self.inputs, difference, risks, self.reveal, self.out)
-    }
-
-    pub(super) fn end(self, counts: &Counts, most: u64) -> Result<(), Failure> {
-        let end = if self.begun { "\n  ]" } else { "]" };
-        let total = counts.total();
-        let lacks = |input: &Input<'_>| input.state.unapplied().records > 0;
-        let differs = match total {
-            0 if lacks(&self.inputs.0) || lacks(&self.inputs.1) => "null",
-            0 => "false",
-            _ => "true",
+    ) -> Self {
+        let risk = |risk: &'a Risk| ChangeRisk {
+            danger: risk.code.danger().name(),
+            code: risk.code.name(),
+            reason: &risk.reason,
         };
-        write!(
-            self.out,
-            "{end},\n  \"differs\": {differs},\n  \"total\": {total},\n  \"shown\": {},\n  \"counts\": ",
-            total.min(most)
-        )?;
-        serde_json::to_writer(&mut *self.out, &counts.all())?;
-        if let Some(risks) = counts.risks() {
-            write!(self.out, ",\n  \"risks\": ")?;
-            serde_json::to_writer(&mut *self.out, &risks)?;
+        Self {
+            kind: difference.kind().name(),
+            object: difference.query(),
+            path: difference.path(),
+            action: difference.action.name(),
+            former_path: difference.former.as_ref().map(|former| former.path(None)),
+            fields: changed_fields(&difference.fields, reveal),
+            risks: risks.map(|risks| risks.iter().map(risk).collect()),
+            before: difference.before.and_then(|at| Origin::of(inputs.0.state.image(), at)),
+            after: difference.after.and_then(|at| Origin::of(inputs.1.state.image(), at)),
         }
-        Ok(writeln!(self.out, "\n}}")?)
     }
 }
 
-/// One difference, without an end of line.
-pub(super) fn line(
-    inputs: &(Input<'_>, Input<'_>),
-    difference: &Difference,
-    risks: Option<&[Risk]>,
-    reveal: bool,
-    out: &mut dyn Write,
-) -> Result<(), Failure> {
-    let mut json = Fields::new()
-        .with("kind", difference.kind().name())
-        .with("object", difference.query())
-        .with("path", difference.path())
-        .with("action", difference.action.name());
-    if let Some(former) = &difference.former {
-        json.add("formerPath", former.path(None));
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(super) struct Totals {
+    /// Null if no difference was found, but a state is incomplete.
+    differs: Option<bool>,
+    total: u64,
+    /// How many of them are in `changes`.
+    shown: u64,
+    counts: Vec<Count>,
+    /// With `--risk`: worst first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    risks: Option<Vec<RiskCount>>,
+}
+
+impl Totals {
+    pub(super) fn of((before, after): &(Input<'_>, Input<'_>), counts: &Counts, most: u64) -> Self {
+        let total = counts.total();
+        let is_complete = [before, after].iter().all(|input| input.state.unapplied().records == 0);
+        let differs = (total > 0 || is_complete).then_some(total > 0);
+        Self { differs, total, shown: total.min(most), counts: counts.all(), risks: counts.risks() }
     }
-    json.add("fields", difference.fields.iter().map(|field| field.json(reveal)).collect::<Vec<_>>());
-    if let Some(risks) = risks {
-        let risk = |risk: &Risk| {
-            let code = Fields::new().with("danger", risk.code.danger().name()).with("code", risk.code.name());
-            code.with("reason", &*risk.reason)
-        };
-        json.add("risks", risks.iter().map(risk).collect::<Vec<_>>());
-    }
-    for (name, input, at) in [("before", &inputs.0, difference.before), ("after", &inputs.1, difference.after)] {
-        if let Some(origin) = at.and_then(|at| origin_columns(input.state.image(), at)) {
-            json.add(name, origin);
-        }
-    }
-    Ok(serde_json::to_writer(out, &json)?)
+}
+
+#[cfg(test)]
+#[test]
+fn the_schema_matches_the_types() {
+    crate::cli::schemas::check_stream::<Head, Change<'static>, Totals>("diff", "changes");
 }

@@ -9,6 +9,7 @@ mod words;
 
 use super::common::Common;
 use super::console::Console;
+use super::json::{Stream, line};
 use super::outcome::{Answer, Failure, Outcome, usage};
 use super::when::{When, when};
 use crate::diff::{Difference, Digest, Risk, Risks, Selection, Word, are_of_two_clusters, diff};
@@ -18,6 +19,7 @@ use crate::image::State;
 use crate::log::Moment;
 use crate::text::{Escaped, Rfc3339, Utc};
 use clap::{Args, ValueEnum};
+use json::{Change, Head, Totals};
 use std::path::{Path, PathBuf};
 use summary::Counts;
 
@@ -267,15 +269,14 @@ fn tell(
             text.end(&counts, most)?;
         }
         DiffFormat::Json => {
-            let mut json = json::Document::begin(inputs, reveal, console.out)?;
-            each(&mut |difference, risks| json.difference(difference, risks))?;
-            json.end(&counts, most)?;
+            let mut stream = Stream::begin(&Head::of(inputs), "changes", console.out)?;
+            each(&mut |difference, risks| {
+                Ok(stream.item(&Change::of(inputs, difference, risks, reveal), console.out)?)
+            })?;
+            stream.end(&Totals::of(inputs, &counts, most), console.out)?;
         }
         DiffFormat::Jsonl => {
-            each(&mut |difference, risks| {
-                json::line(inputs, difference, risks, reveal, console.out)?;
-                Ok(writeln!(console.out)?)
-            })?;
+            each(&mut |difference, risks| Ok(line(&Change::of(inputs, difference, risks, reveal), console.out)?))?;
             if let Some(rest) = counts.total().checked_sub(most).filter(|rest| *rest > 0) {
                 let _ = writeln!(console.err, "kraftlens: {rest} more differences");
             }

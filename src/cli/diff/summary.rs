@@ -19,7 +19,8 @@ pub(super) struct Counts {
 }
 
 /// A kind of risk, and how many differences have it.
-#[derive(Debug, Serialize)]
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(super) struct RiskCount {
     danger: &'static str,
     code: &'static str,
@@ -27,7 +28,8 @@ pub(super) struct RiskCount {
 }
 
 /// One kind of object with what happened.
-#[derive(Debug, Serialize)]
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(super) struct Count {
     kind: &'static str,
     action: &'static str,

@@ -68,7 +68,7 @@ impl HistoryArgs {
     fn form(&self, common: &Common, console: &Console<'_>) -> Box<dyn Form> {
         match self.format {
             Format::Text => Box::new(text::Text { paint: console.paint, reveal: common.reveal }),
-            format => Box::new(json::Json { lines: format == Format::Jsonl, reveal: common.reveal, joint: "" }),
+            format => Box::new(json::Json { lines: format == Format::Jsonl, reveal: common.reveal, stream: None }),
         }
     }
 

@@ -2,8 +2,8 @@
 
 use super::steps::Step;
 use super::words::Words;
+use crate::cli::json::Origin;
 use crate::image::State;
-use crate::model::{Fields, origin_columns};
 use crate::overview::Subject;
 use crate::preflight::{
     Action, Answer, LeaderSource, Preflight, RangeSource, Refusal, Remedy, Verdict, VoterSource, Who,
@@ -110,7 +110,7 @@ struct RefusalReport {
     summary: String,
     /// The registration.
     #[serde(flatten)]
-    origin: Option<Fields>,
+    origin: Option<Origin>,
 }
 
 #[derive(Debug, PartialEq, Serialize)]
@@ -150,7 +150,7 @@ struct SkippedReport {
     summary: String,
     /// The record that decommissioned it.
     #[serde(flatten)]
-    origin: Option<Fields>,
+    origin: Option<Origin>,
 }
 
 #[derive(Debug, Serialize)]
@@ -199,7 +199,7 @@ struct NoteReport {
     name: &'static str,
     summary: String,
     #[serde(flatten)]
-    origin: Option<Fields>,
+    origin: Option<Origin>,
 }
 
 pub(super) struct Asked<'a> {
@@ -209,7 +209,7 @@ pub(super) struct Asked<'a> {
 
 impl Asked<'_> {
     pub(super) fn report(&self, preflight: &Preflight, words: &Words<'_>, command: &str) -> Report {
-        let origin = |at: Option<RecordRef>| at.and_then(|at| origin_columns(self.state.image(), at));
+        let origin = |at: Option<RecordRef>| at.and_then(|at| Origin::of(self.state.image(), at));
         let cluster = &preflight.cluster;
         Report {
             copy: Subject::of(self.state, self.path),
@@ -293,7 +293,7 @@ impl Asked<'_> {
         &self,
         answer: &Answer,
         words: &Words<'_>,
-        origin: &dyn Fn(Option<RecordRef>) -> Option<Fields>,
+        origin: &dyn Fn(Option<RecordRef>) -> Option<Origin>,
     ) -> ReadingReport {
         let verdict = |verdict: &Verdict| VerdictReport {
             feature: verdict.change.feature.to_string(),
@@ -331,7 +331,7 @@ impl Asked<'_> {
         refusal: &Refusal,
         verdict: &Verdict,
         words: &Words<'_>,
-        origin: &dyn Fn(Option<RecordRef>) -> Option<Fields>,
+        origin: &dyn Fn(Option<RecordRef>) -> Option<Origin>,
     ) -> RefusalReport {
         let who = match refusal {
             Refusal::Unsupported { who, .. } => Some(*who),

@@ -295,17 +295,6 @@ pub fn origin_fields(image: &Image, at: RecordRef) -> Option<Fields> {
     )
 }
 
-/// The same under the names that fields of objects have: `originOffset`.
-pub fn origin_columns(image: &Image, at: RecordRef) -> Option<Fields> {
-    let named = |Named { name, value }: Named| {
-        let mut rest = name.chars();
-        let first = rest.next().map(|first| first.to_ascii_uppercase());
-        let name = ["origin".to_owned(), first.into_iter().chain(rest).collect()].concat();
-        Named { name: name.into(), value }
-    };
-    Some(origin_fields(image, at)?.into_iter().map(named).collect())
-}
-
 pub fn place_fields(place: &Place) -> Fields {
     let mut fields = Fields::new();
     if let Some(file) = &place.file {

@@ -381,7 +381,7 @@ fn what_does_not_fit_is_told() {
 #[test]
 fn differences_fit_their_schema() {
     let schema = Schema::read("diff.json");
-    let change = schema.definition("/$defs/change").clone();
+    let change = schema.definition("/$defs/Change").clone();
     let sample = |name: &str| samples().join(name);
     let (dynamic, every) = (sample("kafka-4.4.0-dynamic/controller-3001"), sample("every-record"));
     let static_configs = sample("static-configs");
