@@ -2,9 +2,11 @@
 //!
 //! Texts in it are raw; [`Page::lines`] escapes them.
 
+mod change;
 mod problem;
 
-pub use problem::{about, consequences, steps, test_for};
+pub use change::{WHO, action_words, field_rows, mark};
+pub use problem::{about, steps, test_for};
 
 use crate::problem::Severity;
 use crate::text::{PadLeft, PadRight, display_width, escape};
@@ -123,6 +125,19 @@ impl Page {
     /// Cells one below the other. The first row is the head.
     pub fn table(&mut self, rows: Vec<Vec<String>>) {
         self.blocks.push(Block::Table(rows));
+    }
+
+    /// Adds another page, all of whose rows lead to `target`.
+    pub fn append_linked(&mut self, mut other: Self, target: &str) {
+        for block in &mut other.blocks {
+            let rows = match block {
+                Block::Head(row, _) => std::slice::from_mut(row),
+                Block::Rows(_, rows) => rows,
+                Block::Words(..) | Block::Table(_) => continue,
+            };
+            rows.iter_mut().for_each(|row| row.leads_to = Some(target.to_owned()));
+        }
+        self.blocks.append(&mut other.blocks);
     }
 
     /// The lines at a width in columns. Without one nothing is wrapped, as for a pipe.

@@ -68,7 +68,8 @@ pub(crate) fn show(args: &CatArgs, here: Here<'_>, console: &mut Console<'_>) ->
                 }
                 writeln!(console.out, "{}", console.paint.text(Tone::Heading, &path))?;
                 if let Some((tone, note)) = nodes::note(&tree, &node) {
-                    let note = crate::text::escape(&note).into_owned();
+                    let why = tree.why_offline(&node).map_or_else(String::new, |why| format!(": {why}"));
+                    let note = format!("{}{why}", crate::text::escape(&note));
                     writeln!(console.out, "  {}", console.paint.text(tone, note))?;
                 }
                 nodes::write_fields(&tree.fields(&node, &derived), 2, console.paint, console.out)?;

@@ -26,18 +26,13 @@ impl<'a> Console<'a> {
 
     /// Prints a page at the width of the terminal; for a pipe nothing is wrapped.
     pub(crate) fn show(&mut self, page: &Page) -> io::Result<()> {
+        self.paint.page(page, self.width(), self.out)
+    }
+
+    /// The width of the terminal; None for a pipe.
+    pub(crate) fn width(&self) -> Option<usize> {
         let size = self.terminal.then(terminal_size::terminal_size).flatten();
-        let width = size.map(|(width, _)| usize::from(width.0).max(40));
-        for line in page.lines(width) {
-            for (tone, text) in line.pieces {
-                match tone {
-                    Some(tone) => write!(self.out, "{}", self.paint.text(tone, text))?,
-                    None => write!(self.out, "{text}")?,
-                }
-            }
-            writeln!(self.out)?;
-        }
-        Ok(())
+        size.map(|(width, _)| usize::from(width.0).max(40))
     }
 
     /// Decides about colors, once the flag is known.
@@ -76,6 +71,19 @@ impl Paint {
 
     pub(crate) fn is_on(self) -> bool {
         self.on
+    }
+
+    pub(crate) fn page(self, page: &Page, width: Option<usize>, out: &mut dyn Write) -> io::Result<()> {
+        for line in page.lines(width) {
+            for (tone, text) in line.pieces {
+                match tone {
+                    Some(tone) => write!(out, "{}", self.text(tone, text))?,
+                    None => write!(out, "{text}")?,
+                }
+            }
+            writeln!(out)?;
+        }
+        Ok(())
     }
 
     /// Text that is already escaped, in a color.

@@ -1,6 +1,6 @@
 //! What a record did, object by object, and what differs between two states of an object.
 
-use super::{Form, Id, Kind, Object, Part, TopicNames, Value};
+use super::{Id, Kind, Object, Part, TopicNames, Value};
 use crate::image::{Broker, Change, KRAFT_VERSION, Records, VoterSet};
 use std::borrow::Cow;
 use std::collections::{BTreeSet, HashMap};
@@ -137,14 +137,6 @@ pub struct FieldChange {
 }
 
 impl FieldChange {
-    /// Both sides on one line each, safe for a terminal.
-    pub fn texts(&self, reveal: bool) -> [Option<String>; 2] {
-        [&self.before, &self.after].map(|value| {
-            let value = value.clone()?;
-            Some(if reveal { value.revealed() } else { value }.written(Form::Line))
-        })
-    }
-
     /// Whether it is empty on both sides: no news.
     pub fn is_nothing(&self) -> bool {
         [&self.before, &self.after].into_iter().flatten().all(Value::is_nothing)

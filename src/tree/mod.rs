@@ -9,6 +9,7 @@ mod lines;
 mod matching;
 mod node;
 mod note;
+mod offline;
 mod shell;
 
 pub use crate::text::Pattern;

@@ -1,5 +1,6 @@
 //! Cuts and wraps text to columns. The text is already escaped.
 
+use crate::page::Line;
 use crate::text::display_width;
 
 fn width_of(c: char) -> usize {
@@ -110,6 +111,26 @@ fn inside_word(rest: &str, fits: usize) -> usize {
     let outer = behind(&[',', ';', '/', '&', '?']);
     let inner = || behind(&['.', ':', '=', '-', '_']);
     outer.or_else(inner).unwrap_or(fits)
+}
+
+/// Wraps a line that is still too wide, so that no part of a path or command is lost.
+pub(super) fn folded(line: Line, width: usize) -> Vec<Line> {
+    let Line { pieces, leads_to } = line;
+    let label = pieces.first().filter(|_| pieces.len() > 1).map_or(0, |(_, label)| display_width(label));
+    let indent = if label > width / 2 { 0 } else { label };
+    let mut lines = vec![Vec::new()];
+    let mut left = width;
+    for (tone, text) in pieces {
+        for (n, part) in wrap(&text, left).into_iter().enumerate() {
+            if n > 0 {
+                lines.push(vec![(None, " ".repeat(indent))]);
+                left = width.saturating_sub(indent);
+            }
+            left = left.saturating_sub(display_width(part));
+            lines.last_mut().into_iter().for_each(|line| line.push((tone, part.to_owned())));
+        }
+    }
+    lines.into_iter().map(|pieces| Line { pieces, leads_to: leads_to.clone() }).collect()
 }
 
 #[cfg(test)]

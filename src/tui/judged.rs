@@ -1,12 +1,12 @@
 //! The diagnosis of the current state, computed once for the overview, the problems and the header.
 
 use super::work::Watch;
-use crate::audit::{Audit, Effort, Parameters, RULES};
-use crate::diagnosis::{Cause, Diagnosis, Situation, capital, look};
+use crate::audit::{Audit, Effort, Parameters, rule};
+use crate::diagnosis::{Cause, Diagnosis, Situation, look};
 use crate::image::State;
 use crate::log::Log;
 use crate::overview::{Copy, Incomplete, Kin, Report, last_healthy, page};
-use crate::page::{Line, Page, Row, Tone, consequences, steps, test_for};
+use crate::page::{Line, Page, Row, Tone, about, test_for};
 use crate::problem::Severity;
 use crate::text::counted;
 use crate::tree::Secrets;
@@ -110,11 +110,9 @@ impl Judged {
         }
         for (n, cause) in self.diagnosis.problems.iter().enumerate() {
             page.gap();
-            let problem = &cause.problem;
-            let first = Row::new(problem.severity.to_string(), capital(&problem.summary));
-            let first = first.toned(Tone::of(problem.severity));
-            let rows = std::iter::once(first).chain(consequences(problem)).chain(steps(problem));
-            page.rows(rows.map(|row| row.leading_to(format!("#{n}"))).collect());
+            let mut one = Page::default();
+            one.cause(cause, None);
+            page.append_linked(one, &format!("#{n}"));
         }
         page
     }
@@ -126,16 +124,16 @@ impl Judged {
             page.line("This problem does not exist at this point in time.", None);
             return page;
         };
-        page.line(cause.sentence(), Tone::of(problem.severity));
-        let rule = RULES.iter().find(|rule| rule.code.id == problem.code.as_str());
-        if let Some(rule) = rule {
+        page.cause(cause, None);
+        if let Some(rule) = rule(problem.code) {
+            page.gap();
             page.line(rule.meaning, None);
         }
+        let shown: Vec<String> = about(cause).into_iter().filter_map(|row| row.leads_to).collect();
+        let others =
+            problem.evidence.iter().flat_map(|evidence| &evidence.objects).filter(|o| !shown.contains(&o.path));
         page.gap();
-        page.rows(consequences(problem).chain(steps(problem)).collect());
-        page.gap();
-        let objects = problem.evidence.iter().flat_map(|evidence| &evidence.objects);
-        page.rows(objects.map(|o| Row::new(&o.object, &o.what).leading_to(&o.path)).collect());
+        page.rows(others.map(|o| Row::new(&o.object, &o.what).leading_to(&o.path)).collect());
         if let Some(test) = test_for(problem.code.as_str()) {
             page.gap();
             page.rows(vec![Row::new("all of them", "as a table").leading_to(format!("?{test}"))]);

@@ -2,10 +2,13 @@
 
 use super::fit::cut;
 use super::theme::{Role, Theme};
+use crate::page::{Line, Tone};
 use crate::text::display_width;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use ratatui::text::Span;
+use ratatui::widgets::{Paragraph, Widget as _};
 
 /// Where a view draws: its area of the frame, and how things look there.
 pub(super) struct Canvas<'a> {
@@ -31,6 +34,27 @@ impl Canvas<'_> {
 
     pub(super) fn style(&self, role: Role) -> Style {
         self.theme.style(role)
+    }
+
+    /// Draws as many lines of a page as fit.
+    pub(super) fn page<'l>(&mut self, lines: impl Iterator<Item = &'l Line>) {
+        let theme = self.theme;
+        let style = |tone: &Option<Tone>| {
+            theme.style(match tone {
+                Some(Tone::Heading) => Role::Title,
+                Some(Tone::Notice) => Role::Warning,
+                Some(Tone::Bad) => Role::Error,
+                Some(Tone::Quiet) => Role::Faint,
+                Some(Tone::Added) => Role::Good,
+                Some(Tone::Removed) => Role::Mark,
+                None => Role::Text,
+            })
+        };
+        let text: Vec<ratatui::text::Line<'_>> = lines
+            .take(self.height())
+            .map(|line| line.pieces.iter().map(|(tone, text)| Span::styled(text.as_str(), style(tone))).collect())
+            .collect();
+        Paragraph::new(text).render(self.area, self.buffer);
     }
 
     /// Highlights a line as selected.

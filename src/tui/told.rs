@@ -1,9 +1,9 @@
 //! A changed object, formatted as one line or field by field.
 
 use crate::diff::{Action, Difference, Risk, differences_by};
-use crate::image::{Change, METADATA_VERSION, State};
-use crate::kafka::levels::LevelText;
-use crate::model::{FieldChange, Fields, Id, Value, origin_fields};
+use crate::image::{Change, State};
+use crate::model::{FieldChange, Fields, Id, origin_fields};
+use crate::page::{action_words, field_rows};
 use crate::source::RecordRef;
 use crate::text::escape;
 use crate::tree::Secrets;
@@ -17,31 +17,10 @@ pub(super) struct Told {
     /// Its path in the tree, raw.
     pub(super) path: String,
     fields: Vec<FieldChange>,
-    is_level: bool,
+    id: Id,
     pub(super) risks: Vec<Risk>,
     /// The records that it was set by, before and after.
     records: [Option<RecordRef>; 2],
-}
-
-/// As diff(1) marks lines.
-pub(super) fn glyph(action: Action) -> &'static str {
-    match action {
-        Action::Added => "+",
-        Action::Removed => "-",
-        Action::Changed => "~",
-        Action::Recreated => "!",
-        Action::Renumbered => "=",
-    }
-}
-
-fn words(action: Action) -> &'static str {
-    match action {
-        Action::Added => "created",
-        Action::Removed => "removed",
-        Action::Changed => "changed",
-        Action::Recreated => "deleted and created again",
-        Action::Renumbered => "unchanged except for its id",
-    }
 }
 
 /// The first `most` changes made by the records of a step.
@@ -63,7 +42,7 @@ impl Told {
             action: difference.action,
             name: escape(&difference.words()).into_owned(),
             path: difference.path(),
-            is_level: matches!(&difference.id, Id::Feature(name) if **name == *METADATA_VERSION),
+            id: difference.id,
             fields: difference.fields,
             risks,
             records: [difference.before, difference.after],
@@ -81,25 +60,11 @@ impl Told {
             (_, true) => all().filter(|field| !field.volatile).collect(),
             (_, false) => all().collect(),
         };
-        let fields: Vec<String> =
-            told.iter().map(|field| format!("{} {}", field.name, self.value(field, secrets))).collect();
-        match (fields.is_empty(), self.action) {
-            (true, action) => words(action).to_owned(),
-            (false, Action::Removed) => escape(&format!("removed: {}", fields.join(", "))).into_owned(),
-            (false, _) => escape(&fields.join(", ")).into_owned(),
-        }
-    }
-
-    /// `1 → 2`, raw.
-    fn value(&self, field: &FieldChange, secrets: Secrets) -> String {
-        let text = |value: &Value| match value {
-            Value::Text(text) if text.is_empty() => "\"\"".to_owned(),
-            Value::Int(level) if self.is_level => LevelText(i16::try_from(*level).unwrap_or(i16::MAX)).to_string(),
-            value => text(value, secrets),
-        };
-        match (&field.before, &field.after) {
-            (Some(before), None) if self.action == Action::Removed => text(before),
-            _ => sides(field, text),
+        let rows = field_rows(Some(&self.id), told, secrets == Secrets::Revealed);
+        let fields: Vec<String> = rows.iter().map(|row| format!("{} {}", row.label, row.words)).collect();
+        match fields.is_empty() {
+            true => action_words(self.action).to_owned(),
+            false => escape(&fields.join(", ")).into_owned(),
         }
     }
 
@@ -110,14 +75,14 @@ impl Told {
 
     /// All fields, with the source record on each side.
     pub(super) fn facts(&self, before: Option<&State>, after: &State, secrets: Secrets) -> Fields {
-        let mut facts = Fields::new().with("what", words(self.action));
+        let mut facts = Fields::new().with("what", action_words(self.action));
         for risk in &self.risks {
             let danger = risk.code.danger().name();
             facts.add(format!("{danger} risk"), risk.reason.clone());
         }
         let mut fields = Fields::new();
-        for field in self.fields.iter().filter(|field| !field.is_nothing()) {
-            fields.add(field.name.clone(), self.value(field, secrets));
+        for row in field_rows(Some(&self.id), &self.fields, secrets == Secrets::Revealed) {
+            fields.add(row.label, row.words);
         }
         if !fields.is_empty() {
             facts.add("fields", fields);
@@ -133,32 +98,6 @@ impl Told {
             }
         }
         facts
-    }
-}
-
-/// `1 → 2`: a field on both sides, its values as `text` has them.
-pub(super) fn sides(field: &FieldChange, text: impl Fn(&Value) -> String) -> String {
-    match (&field.before, &field.after) {
-        (Some(before), Some(after)) => {
-            let (before, after) = (text(before), text(after));
-            // Two secrets read alike and differ.
-            let note = if before == after { " (another)" } else { "" };
-            format!("{before} → {after}{note}")
-        }
-        (Some(before), None) => format!("{} → gone", text(before)),
-        (None, Some(after)) => text(after),
-        (None, None) => String::new(),
-    }
-}
-
-/// A value among others on a line, raw.
-pub(super) fn text(value: &Value, secrets: Secrets) -> String {
-    match value {
-        Value::List(all) if !all.is_empty() => {
-            all.iter().map(|value| text(value, secrets)).collect::<Vec<_>>().join(",")
-        }
-        value if secrets == Secrets::Revealed => value.clone().revealed().inline(),
-        value => value.inline(),
     }
 }
 

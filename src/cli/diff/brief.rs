@@ -1,26 +1,17 @@
 //! The default page of `diff`: one line per event.
 
 use super::Input;
-use crate::diff::{Action, News};
-use crate::page::{Page, Row, Tone};
+use crate::diff::News;
+use crate::page::{Page, Row, Tone, mark};
 use crate::text::{Clock, Thousands, counted};
 
 /// Nothing for states that do not differ.
 pub(super) fn page(inputs: &(Input<'_>, Input<'_>), mut news: Vec<News>, most: u64) -> Page {
-    let mut page = Page::default();
     let all = news.len() as u64;
     if all == 0 {
-        return page;
+        return Page::default();
     }
-    if let Some(words) = super::clusters(inputs) {
-        page.line(words, Tone::Heading);
-        page.line("Lines with - are only in the first, lines with + only in the second.", None);
-        page.gap();
-    }
-    if let Some(words) = super::backwards(inputs) {
-        page.line(words, Tone::Notice);
-        page.gap();
-    }
+    let mut page = introduction(inputs);
     news.truncate(usize::try_from(most).unwrap_or(usize::MAX));
     let row = |news: News| {
         let (mark, tone) = mark(news.action);
@@ -37,14 +28,19 @@ pub(super) fn page(inputs: &(Input<'_>, Input<'_>), mut news: Vec<News>, most: u
     page
 }
 
-pub(super) fn mark(action: Action) -> (char, Option<Tone>) {
-    match action {
-        Action::Added => ('+', Some(Tone::Added)),
-        Action::Removed => ('-', Some(Tone::Removed)),
-        Action::Changed => ('~', None),
-        Action::Renumbered => ('=', Some(Tone::Quiet)),
-        Action::Recreated => ('!', Some(Tone::Bad)),
+/// What to know before reading the differences.
+pub(super) fn introduction(inputs: &(Input<'_>, Input<'_>)) -> Page {
+    let mut page = Page::default();
+    if let Some(words) = super::clusters(inputs) {
+        page.line(words, Tone::Heading);
+        page.line("Lines with - are only in the first, lines with + only in the second.", None);
+        page.gap();
     }
+    if let Some(words) = super::backwards(inputs) {
+        page.line(words, Tone::Notice);
+        page.gap();
+    }
+    page
 }
 
 /// ` in 58 offsets, 2026-11-30 06:04:50 to 06:04:57`.

@@ -17,7 +17,7 @@ use crate::error::{ErrorKind, Result};
 use crate::ids::Timestamp;
 use crate::image::State;
 use crate::log::Moment;
-use crate::text::{Escaped, Rfc3339, Utc};
+use crate::text::{Escaped, Utc};
 use clap::{Args, ValueEnum};
 use json::{Change, Head, Totals};
 use std::path::{Path, PathBuf};
@@ -113,7 +113,7 @@ impl Input<'_> {
             words.push_str(&format!("offset {}, epoch {}", p.offset, p.epoch));
         }
         if p.time.0 >= 0 {
-            words.push_str(&format!(", {}", Rfc3339(p.time)));
+            words.push_str(&format!(", {}", Utc(p.time)));
         }
         words
     }
@@ -161,7 +161,7 @@ pub(crate) fn run(args: &DiffArgs, common: &Common, console: &mut Console<'_>) -
         let _ = writeln!(console.err, "kraftlens: {}", Escaped(&words));
     }
     if counts.total() == 0 && args.format == DiffFormat::Text && console.terminal {
-        writeln!(console.out, "Nothing differs.")?;
+        writeln!(console.out, "No differences.")?;
     }
     let mut outcome = Outcome::of(inputs.0.state.problems());
     outcome.problems.extend(inputs.1.state.problems().clone());
@@ -252,7 +252,7 @@ fn tell(
     match args.format {
         DiffFormat::Text if args.stat => {
             each(&mut |_, _| Ok(()))?;
-            summary::write(&counts, console.paint, console.out)?;
+            console.show(&summary::page(&counts))?;
         }
         DiffFormat::Text if !(args.verbose || args.all || args.risk) => {
             let mut digest = Digest::between(before.image(), after.image(), reveal, inputs.1.is_foreign);
@@ -264,9 +264,9 @@ fn tell(
             console.show(&brief::page(inputs, digest.finish(), most))?;
         }
         DiffFormat::Text => {
-            let mut text = text::Text::new(inputs, reveal, args.all, console);
-            each(&mut |difference, risks| Ok(text.difference(difference, risks)?))?;
-            text.end(&counts, most)?;
+            let mut text = text::Text { inputs, reveal, origins: args.all, previous: None };
+            each(&mut |difference, risks| Ok(console.show(&text.difference(difference, risks))?))?;
+            console.show(&text::totals(&counts, most))?;
         }
         DiffFormat::Json => {
             let mut stream = Stream::begin(&Head::of(inputs), "changes", console.out)?;

@@ -1,12 +1,12 @@
 //! Numbers of differences by kind and action.
 
-use crate::cli::console::{Paint, Tone};
 use crate::diff::{Action, Danger, Difference, Risk, RiskCode};
 use crate::model::Kind;
+use crate::page::Page;
 use crate::text::Thousands;
 use serde::Serialize;
 use std::collections::BTreeMap;
-use std::io::{self, Write};
+use std::iter::once;
 
 #[derive(Debug, Default)]
 pub(super) struct Counts {
@@ -107,43 +107,28 @@ impl Counts {
     }
 }
 
-pub(super) fn write(counts: &Counts, paint: Paint, out: &mut dyn Write) -> io::Result<()> {
+/// The page of `--stat`.
+pub(super) fn page(counts: &Counts) -> Page {
+    let mut page = Page::default();
     if counts.total == 0 {
-        return Ok(());
+        return page;
     }
-    let actions: Vec<Action> = Action::ALL.into_iter().filter(|action| counts.of(None, *action) > 0).collect();
-    let mut heading = format!("{:<14}", "");
-    for action in &actions {
-        heading.push_str(&format!("  {:>10}", action.name()));
-    }
-    writeln!(out, "{}", paint.text(Tone::Heading, heading.trim_end()))?;
-    let mut row = |name: &str, kind: Option<Kind>| {
-        write!(out, "{name:<14}")?;
-        for action in &actions {
-            let count = Thousands(counts.of(kind, *action)).to_string();
-            write!(out, "  {count:>10}")?;
-        }
-        writeln!(out)
+    let actions = || Action::ALL.into_iter().filter(|action| counts.of(None, *action) > 0);
+    let row = |kind: Option<Kind>| {
+        let numbers = actions().map(|action| Thousands(counts.of(kind, action)).to_string());
+        once(kind.map_or("all", |kind| kind.plural()).to_owned()).chain(numbers).collect()
     };
-    for &kind in Kind::ALL {
-        if actions.iter().any(|a| counts.of(Some(kind), *a) > 0) {
-            row(kind.plural(), Some(kind))?;
-        }
-    }
-    row("all", None)?;
-    let Some(risks) = counts.risks() else {
-        return Ok(());
-    };
-    writeln!(out)?;
+    let kinds = Kind::ALL.iter().copied().map(Some).filter(|kind| actions().any(|action| counts.of(*kind, action) > 0));
+    let head = once("").chain(actions().map(Action::name)).map(str::to_owned).collect();
+    page.table(once(head).chain(kinds.chain([None]).map(row)).collect());
+    let Some(risks) = counts.risks() else { return page };
+    page.gap();
     if risks.is_empty() {
-        return writeln!(out, "no known risk");
+        page.line("no known risk", None);
+    } else {
+        let rows =
+            risks.iter().map(|risk| vec![risk.danger.into(), risk.code.into(), Thousands(risk.count).to_string()]);
+        page.table(once(["danger", "risk", "differences"].map(str::to_owned).to_vec()).chain(rows).collect());
     }
-    let wide = risks.iter().map(|r| r.code.len()).max().unwrap_or(0);
-    let heading = format!("{:<8}{:<wide$}  {:>11}", "danger", "risk", "differences");
-    writeln!(out, "{}", paint.text(Tone::Heading, heading))?;
-    for risk in risks {
-        let count = Thousands(risk.count).to_string();
-        writeln!(out, "{:<8}{:<wide$}  {count:>11}", risk.danger, risk.code)?;
-    }
-    Ok(())
+    page
 }

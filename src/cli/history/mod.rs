@@ -14,7 +14,7 @@ use crate::history::{Bounds, Event, EventKind, History};
 use crate::ids::Offset;
 use crate::log::{Base, FileKind, Log, LogFile, Moment};
 use crate::model::{Kind, Query, near};
-use crate::page::Tone;
+use crate::page::{Page, Tone, WHO};
 use crate::text::{Escaped, Utc};
 use clap::{Args, ValueEnum};
 use std::io::{self, Write};
@@ -67,7 +67,9 @@ enum Format {
 impl HistoryArgs {
     fn form(&self, common: &Common, console: &Console<'_>) -> Box<dyn Form> {
         match self.format {
-            Format::Text => Box::new(text::Text { paint: console.paint, reveal: common.reveal }),
+            Format::Text => {
+                Box::new(text::Text { paint: console.paint, width: console.width(), reveal: common.reveal })
+            }
             format => Box::new(json::Json { lines: format == Format::Jsonl, reveal: common.reveal, stream: None }),
         }
     }
@@ -102,7 +104,7 @@ struct Waiting<'a> {
 impl Waiting<'_> {
     const MOST: usize = 16 << 20;
 
-    fn go_on(&mut self) -> io::Result<()> {
+    fn release(&mut self) -> io::Result<()> {
         self.is_over = true;
         self.out.write_all(&std::mem::take(&mut self.held))
     }
@@ -115,13 +117,20 @@ impl Write for Waiting<'_> {
         }
         self.held.extend_from_slice(bytes);
         if self.held.len() > Self::MOST {
-            self.go_on()?;
+            self.release()?;
         }
         Ok(bytes.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
         self.out.flush()
+    }
+}
+
+fn time_of(event: &Event<'_>) -> String {
+    match event.time {
+        Some(time) => format!("on {} (offset {})", Utc(time), event.offset),
+        None => format!("at offset {}", event.offset),
     }
 }
 
@@ -138,15 +147,16 @@ pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>
     };
     let log = common.open_from(&args.path, Base::Earliest)?;
     let mut form = args.form(common, console);
+    let width = console.width();
     let mut out = Waiting { out: &mut *console.out, held: Vec::new(), is_over: args.format != Format::Text };
     form.begin(&log, &mut out)?;
     let mut written = Ok(());
-    let mut deleted = None;
+    let (mut deleted, mut created) = (None, None);
     let history = History::new(&log, object.clone(), bounds, |event: &Event<'_>| {
         match event.kind {
             _ if event.about.kind != Some(Kind::Topic) => {}
-            EventKind::Removed => deleted = Some((event.about.words(), event.time, event.offset)),
-            EventKind::Created => deleted = None,
+            EventKind::Removed => (deleted, created) = (Some((event.about.words(), time_of(event))), None),
+            EventKind::Created => created = Some(time_of(event)),
             _ => {}
         }
         if written.is_ok() {
@@ -174,12 +184,15 @@ pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>
         writeln!(console.err, "kraftlens: no topic has this name; showing {}", Escaped(hint))?;
         return run(&HistoryArgs { object: Some(meant), ..args.clone() }, common, console);
     }
-    if let (Some((what, time, offset)), false) = (deleted, out.is_over) {
-        let on = time.map_or_else(String::new, |time| format!(" on {}", Utc(time)));
-        let words = format!("{} was deleted{on} (offset {offset}).", capital(&what));
-        writeln!(out.out, "{}\n", console.paint.text(Tone::Heading, Escaped(&words)))?;
+    if let (Some((what, time)), false) = (deleted, out.is_over) {
+        let again = created.map_or_else(String::new, |time| format!(", and created again {time}"));
+        let mut page = Page::default();
+        page.line(format!("{} was deleted {time}{again}.", capital(&what)), Tone::Heading);
+        page.line(WHO, None);
+        page.gap();
+        console.paint.page(&page, width, out.out)?;
     }
-    out.go_on()?;
+    out.release()?;
     let mut outcome = Outcome::of(state.problems());
     let newest = common.damage_of_newest(&log)?;
     outcome.problems.extend(newest.beyond(state.problems()));
@@ -192,11 +205,8 @@ pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>
         let is_topic = matches!(object, Query::Named(Kind::Topic, _) | Query::Partition(..));
         let first = log.segments().first().map(LogFile::kind);
         if is_topic && !matches!(first, Some(FileKind::Segment { base: Offset(0) })) {
-            writeln!(
-                console.err,
-                "hint: a topic deletion records only the id, and the name may no longer be in the log; see `kraftlens \
-                 records PATH --type REMOVE_TOPIC_RECORD`"
-            )?;
+            let command = common.hint(&["records", &args.path.to_string_lossy(), "--type", "REMOVE_TOPIC_RECORD"]);
+            writeln!(console.err, "hint: a deletion records only the topic id; see `{}`", Escaped(&command))?;
         }
         outcome.failed = true;
     } else if told == 0 {

@@ -1,19 +1,17 @@
-//! Every change of an object, the last one first. It is read in the background, from the earliest moment that
-//! the files lead to.
+//! The history of an object, newest first. It is read in the background, from the earliest available state.
 
 use crate::history::{Bounds, Event, History};
 use crate::ids::Offset;
 use crate::log::{Base, Log, Options};
-use crate::model::{Id, Query};
-use crate::record::Text;
-use crate::text::{Clock, Thousands, escape};
+use crate::model::Query;
+use crate::page::{Line, Page};
+use crate::text::Thousands;
 use crate::tree::Secrets;
-use crate::tui::fit::wrap;
+use crate::tui::fit::folded;
 use crate::tui::keys::{Command, moved};
 use crate::tui::list::List;
 use crate::tui::pen::Canvas;
 use crate::tui::theme::Role;
-use crate::tui::told::{sides, text};
 use crate::tui::work::{Task, Watch, answer};
 use crate::tui::world::World;
 use std::collections::VecDeque;
@@ -22,34 +20,15 @@ use std::sync::Arc;
 /// The most changes that are kept: the last ones.
 const KEPT: usize = 10_000;
 
-/// A change, in escaped words.
-#[derive(Clone, Debug)]
-struct Told {
-    /// Where its record stands in the log; none for what a snapshot holds.
-    offset: Option<Offset>,
-    head: String,
-    fields: Vec<String>,
-}
+/// The kept events, newest first, each with its log offset (None in a snapshot); and the total count.
+type Found = (Vec<(Option<Offset>, Page)>, usize);
 
-/// A line of the pane.
-#[derive(Debug)]
-struct Line {
-    /// The change that it tells of.
-    change: usize,
-    indent: usize,
-    text: String,
-}
-
-/// What was found: the changes, the last one first, and how many there were.
-type Found = (Vec<Told>, usize);
-
-/// A history on the screen.
 #[derive(Debug, Default)]
 pub(super) struct Changes {
     task: Option<Task<Found>>,
     found: Option<Found>,
     width: usize,
-    lines: Vec<Line>,
+    lines: Vec<(Option<Offset>, Line)>,
     list: List,
 }
 
@@ -73,8 +52,8 @@ impl Changes {
     pub(super) fn count(&self) -> Option<String> {
         match (&self.task, &self.found) {
             (Some(task), _) => Some(format!("… {}%", task.percent())),
-            (None, Some((told, all))) if told.len() < *all => {
-                Some(format!("the last {} of {}", Thousands(told.len() as u64), Thousands(*all as u64)))
+            (None, Some((events, all))) if events.len() < *all => {
+                Some(format!("the last {} of {}", Thousands(events.len() as u64), Thousands(*all as u64)))
             }
             (None, Some((_, all))) => Some(Thousands(*all as u64).to_string()),
             (None, None) => None,
@@ -87,8 +66,7 @@ impl Changes {
 
     /// The offset of the record that made the selected change.
     pub(super) fn chosen(&self) -> Option<Offset> {
-        let line = self.lines.get(self.list.cursor())?;
-        self.found.as_ref()?.0.get(line.change)?.offset
+        self.lines.get(self.list.cursor())?.0
     }
 
     /// Handles a command. Returns whether it was used.
@@ -110,19 +88,9 @@ impl Changes {
         }
         if width != self.width {
             self.width = width;
-            let told = self.found.iter().flat_map(|(told, _)| told).enumerate();
-            let lines = told.flat_map(|(change, told)| {
-                let head = std::iter::once((0, &told.head));
-                let fields = told.fields.iter().map(|field| (2, field));
-                head.chain(fields).flat_map(move |(indent, text)| {
-                    let room = width.saturating_sub(indent).saturating_sub(2);
-                    let pieces = wrap(text, room).into_iter().enumerate();
-                    pieces.map(move |(piece, text)| Line {
-                        change,
-                        indent: if piece == 0 { indent } else { indent.saturating_add(2) },
-                        text: text.to_owned(),
-                    })
-                })
+            let lines = self.found.iter().flat_map(|(events, _)| events).flat_map(|(offset, page)| {
+                let lines = page.lines(Some(width)).into_iter().flat_map(move |line| folded(line, width));
+                lines.map(|line| (*offset, line))
             });
             self.lines = lines.collect();
         }
@@ -130,16 +98,7 @@ impl Changes {
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>) {
-        let (title, text) = (canvas.style(Role::Label), canvas.style(Role::Text));
-        let lines = self.lines.iter().enumerate().skip(self.list.top());
-        for (row, (at, line)) in (0..canvas.height()).zip(lines) {
-            let mut pen = canvas.line(row);
-            pen.skip(line.indent);
-            pen.write(&line.text, if line.indent == 0 { title } else { text });
-            if at == self.list.cursor() {
-                canvas.choose(row);
-            }
-        }
+        canvas.page(self.lines.iter().skip(self.list.top()).map(|(_, line)| line));
         if self.lines.is_empty() {
             let words = match self.task {
                 Some(_) => "reading the log from its beginning …",
@@ -147,57 +106,26 @@ impl Changes {
             };
             let faint = canvas.style(Role::Faint);
             canvas.line(0).write(words, faint);
+        } else {
+            canvas.choose(self.list.cursor().saturating_sub(self.list.top()));
         }
     }
 }
 
 /// The changes of an object in a log. None if canceled.
 fn read(log: &Arc<Log>, query: Query, secrets: Secrets, watch: &Watch) -> Option<Found> {
-    let mut told = VecDeque::new();
+    let mut events = VecDeque::new();
     let mut all = 0usize;
-    let asked = query.clone();
     let history = History::new(log, query, Bounds::default(), |event: &Event<'_>| {
         all = all.saturating_add(1);
-        if told.len() >= KEPT {
-            told.pop_front();
+        if events.len() >= KEPT {
+            events.pop_front();
         }
-        told.push_back(tell(event, &asked, secrets));
+        let mut page = Page::default();
+        page.event(event, secrets == Secrets::Revealed);
+        let in_log = event.origin.as_ref().is_some_and(|origin| !origin.in_checkpoint);
+        events.push_back((in_log.then_some(event.offset), page));
     });
     drop(history.alone().read(log, watch)?);
-    Some((told.into_iter().rev().collect(), all))
-}
-
-fn tell(event: &Event<'_>, asked: &Query, secrets: Secrets) -> Told {
-    let in_log = event.origin.as_ref().is_some_and(|o| !o.in_checkpoint);
-    let mut head = match event.offset.0 {
-        0.. if in_log || event.origin.is_none() => event.offset.to_string(),
-        0.. => format!("≤{}", event.offset),
-        _ => "before the log".to_owned(),
-    };
-    if let Some(time) = event.time.filter(|time| time.0 >= 0) {
-        head = format!("{}  offset {head}", Clock(time));
-    }
-    if event.kind.is_of_object() {
-        // Of a topic there are changes of its partitions, too.
-        let is_asked = |id: &Id| {
-            let name = event.about.topic.map(Text::to_str);
-            [None, name.as_deref()].into_iter().any(|name| Query::path(&id.path(name)) == *asked)
-        };
-        if !event.about.id.as_ref().is_some_and(is_asked) {
-            head = format!("{head}  {}", escape(&event.about.words()));
-        }
-        head = format!("{head}  {}", event.kind.readable());
-    }
-    let mut fields = Vec::new();
-    if let Some(leader) = event.leader {
-        let record = event.record.unwrap_or("record");
-        fields.push(format!("{record}, led by {leader}"));
-    }
-    fields.extend(event.note.iter().map(|note| escape(note).into_owned()));
-    let shown = event.fields.iter().filter(|field| !field.is_nothing());
-    fields.extend(shown.map(|field| {
-        let text = format!("{} {}", field.name, sides(field, |value| text(value, secrets)));
-        escape(&text).into_owned()
-    }));
-    Told { offset: Some(event.offset).filter(|_| in_log), head, fields }
+    Some((events.into_iter().rev().collect(), all))
 }

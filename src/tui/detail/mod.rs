@@ -8,14 +8,11 @@ use super::keys::{Command, moved};
 use super::pen::Canvas;
 use super::views::{Object, Step};
 use super::world::World;
-use crate::analysis::Candidates;
-use crate::image::Image;
-use crate::kafka::features::ELR_VERSION;
-use crate::model::{Derived, Fields, Part, Query, TopicNames, origin_fields};
+use crate::model::{Derived, Fields, Query, TopicNames, origin_fields};
 use crate::record::Text;
 use crate::record_text::look;
 use crate::source::RecordRef;
-use crate::text::{escape, listed};
+use crate::text::escape;
 use crate::tree::{Node, Tree};
 use bytes::Bytes;
 use history::Changes;
@@ -42,30 +39,12 @@ pub(super) struct Detail {
     history: Option<Changes>,
 }
 
-/// Why a partition has no leader, and who could lead it.
-fn why_offline(node: &Node, tree: &Tree<'_>, image: &Image) -> Option<String> {
-    let object = tree.object(node)?;
-    let Part::Partition(_, partition) = object.part() else {
-        return None;
-    };
-    let view = object.view().filter(|_| partition.is_offline())?;
-    let brokers = image.cluster().brokers();
-    let is_active = |id| brokers.get(&id).is_some_and(|broker| !broker.fenced && !broker.in_controlled_shutdown);
-    let all = Candidates::of(view, image.features().level(ELR_VERSION) > 0, is_active);
-    Some(match (all.ready.as_slice(), all.awaited.as_slice(), all.last_known) {
-        ([first, ..], ..) => format!("until a controller elects broker {first}"),
-        (_, [], Some(last)) => format!("no replica is known to have all records; broker {last} led last"),
-        (_, [], None) => "no replica is known to have all records".to_owned(),
-        (_, down, _) => format!("until a complete replica is back: broker {}", listed(down)),
-    })
-}
-
 impl Detail {
     pub(super) fn of(object: Object, world: &World) -> Self {
         let tree = world.tree();
         let (path, record, mut facts) = match &object {
             Object::Node(node) => {
-                let why = why_offline(node, &tree, world.state.image());
+                let why = tree.why_offline(node);
                 let facts = why.map_or_else(Fields::new, |why| Fields::new().with("why offline", why));
                 (tree.path(node), tree.record(node), facts.and(about(&tree, node)))
             }

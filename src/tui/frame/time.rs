@@ -6,11 +6,11 @@
 //! ```
 
 use crate::ids::Offset;
+use crate::page::mark;
 use crate::text::{Thousands, counted};
 use crate::tui::browser::Browser;
 use crate::tui::pen::Pen;
 use crate::tui::theme::{Role, Theme};
-use crate::tui::told::glyph;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -80,7 +80,7 @@ fn happened(browser: &Browser, theme: Theme, pen: &mut Pen<'_>) {
         let more = format!("  and {} more: D", Thousands(more as u64));
         pen.write_right(&more, theme.style(Role::Faint));
     }
-    pen.write(&format!("{} {}", glyph(first.action), first.name), theme.style(Role::Changed));
+    pen.write(&format!("{} {}", mark(first.action).0, first.name), theme.style(Role::Changed));
     let words = first.words(browser.world.secrets);
     pen.write(&format!("  {words}"), theme.style(Role::Text));
     if let Some(record) = here.record

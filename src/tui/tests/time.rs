@@ -83,7 +83,7 @@ fn each_change_is_told_in_words() {
         lines.push_str(&format!("{last} {record}"));
         for told in here.told.iter() {
             let words = told.words(Secrets::Masked);
-            lines.push_str(&format!("\n  {} {}: {words}", crate::tui::told::glyph(told.action), told.name));
+            lines.push_str(&format!("\n  {} {}: {words}", crate::page::mark(told.action).0, told.name));
         }
         lines.push('\n');
         keys(&mut model, "J");

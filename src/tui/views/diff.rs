@@ -3,13 +3,14 @@
 use super::{Object, Step, View};
 use crate::diff::{Action, Danger, Difference, Risks, Selection, diff};
 use crate::image::{State, Timeline};
+use crate::page::mark;
 use crate::text::{Thousands, escape};
 use crate::tui::fit::cut_start;
 use crate::tui::keys::Command;
 use crate::tui::list::List;
 use crate::tui::pen::Canvas;
 use crate::tui::theme::Role;
-use crate::tui::told::{About, SharedAbout, Told, glyph};
+use crate::tui::told::{About, SharedAbout, Told};
 use crate::tui::work::{Task, answer};
 use crate::tui::world::World;
 use std::path::PathBuf;
@@ -316,7 +317,7 @@ impl View for DiffView {
                 Danger::Low => ("· ", faint),
             });
             let mut pen = canvas.line(line);
-            pen.write(glyph(told.action), sign);
+            pen.write(mark(told.action).0, sign);
             pen.skip(1);
             match danger {
                 Some((glyph, style)) => pen.write(glyph, style),

@@ -1,17 +1,14 @@
 //! A page of sentences and rows, as the command line prints it. Enter goes where a row leads.
 
 use super::{Object, Step, View};
-use crate::page::{Line, Tone};
-use crate::text::display_width;
-use crate::tui::fit::wrap;
+use crate::page::Line;
+use crate::tui::fit::folded;
 use crate::tui::judged::Judged;
 use crate::tui::keys::{Command, moved};
 use crate::tui::layout::Share;
 use crate::tui::pen::Canvas;
 use crate::tui::theme::Role;
 use crate::tui::world::World;
-use ratatui::text::Span;
-use ratatui::widgets::{Paragraph, Widget as _};
 use std::sync::Arc;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,26 +59,6 @@ impl PageView {
             None => self.scroll(by, height),
         }
     }
-}
-
-/// Wraps a line that is still too wide, so that no part of a path or command is lost.
-fn folded(line: Line, width: usize) -> Vec<Line> {
-    let Line { pieces, leads_to } = line;
-    let label = pieces.first().filter(|_| pieces.len() > 1).map_or(0, |(_, label)| display_width(label));
-    let indent = if label > width / 2 { 0 } else { label };
-    let mut lines = vec![Vec::new()];
-    let mut left = width;
-    for (tone, text) in pieces {
-        for (n, part) in wrap(&text, left).into_iter().enumerate() {
-            if n > 0 {
-                lines.push(vec![(None, " ".repeat(indent))]);
-                left = width.saturating_sub(indent);
-            }
-            left = left.saturating_sub(display_width(part));
-            lines.last_mut().into_iter().for_each(|line| line.push((tone, part.to_owned())));
-        }
-    }
-    lines.into_iter().map(|pieces| Line { pieces, leads_to: leads_to.clone() }).collect()
 }
 
 impl View for PageView {
@@ -144,27 +121,11 @@ impl View for PageView {
     }
 
     fn draw(&self, _: &World, canvas: &mut Canvas<'_>) {
-        let theme = canvas.theme;
-        let style = |tone: &Option<Tone>| {
-            theme.style(match tone {
-                Some(Tone::Heading) => Role::Title,
-                Some(Tone::Notice) => Role::Warning,
-                Some(Tone::Bad) => Role::Error,
-                Some(Tone::Quiet) => Role::Faint,
-                Some(Tone::Added) => Role::Good,
-                Some(Tone::Removed) => Role::Mark,
-                None => Role::Text,
-            })
-        };
         if self.lines.is_empty() {
             let faint = canvas.style(Role::Faint);
             canvas.line(0).write("checking …", faint);
         }
-        let shown = self.lines.iter().skip(self.top).take(canvas.height());
-        let text: Vec<ratatui::text::Line<'_>> = shown
-            .map(|line| line.pieces.iter().map(|(tone, text)| Span::styled(text.as_str(), style(tone))).collect())
-            .collect();
-        Paragraph::new(text).render(canvas.area, canvas.buffer);
+        canvas.page(self.lines.iter().skip(self.top));
         if let Some(line) = self.chosen.checked_sub(self.top).filter(|_| self.lead().is_some()) {
             canvas.choose(line);
         }

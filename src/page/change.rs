@@ -1,0 +1,89 @@
+//! Changes field by field, for `history`, `diff -v` and the browser.
+
+use super::{Page, Row, Tone};
+use crate::diff::Action;
+use crate::history::{Event, EventKind};
+use crate::image::METADATA_VERSION;
+use crate::kafka::levels::LevelText;
+use crate::model::{FieldChange, Id, Kind, Value};
+use crate::text::Clock;
+
+/// The sign in front of a changed object, as in diff(1), and its color.
+pub fn mark(action: Action) -> (&'static str, Option<Tone>) {
+    match action {
+        Action::Added => ("+", Some(Tone::Added)),
+        Action::Removed => ("-", Some(Tone::Removed)),
+        Action::Changed => ("~", None),
+        Action::Renumbered => ("=", Some(Tone::Quiet)),
+        Action::Recreated => ("!", Some(Tone::Bad)),
+    }
+}
+
+pub fn action_words(action: Action) -> &'static str {
+    match action {
+        Action::Added => "created",
+        Action::Removed => "removed",
+        Action::Changed => "changed",
+        Action::Recreated => "deleted and created again",
+        Action::Renumbered => "unchanged except for its id",
+    }
+}
+
+/// One row per field that has a value on either side: `leader  1 -> 2`.
+pub fn field_rows<'a>(id: Option<&Id>, fields: impl IntoIterator<Item = &'a FieldChange>, reveal: bool) -> Vec<Row> {
+    let is_level = matches!(id, Some(Id::Feature(name)) if **name == *METADATA_VERSION);
+    let text = |value: &Value| match value {
+        Value::Text(text) if text.is_empty() => "\"\"".to_owned(),
+        Value::Int(level) if is_level => LevelText(i16::try_from(*level).unwrap_or(i16::MAX)).to_string(),
+        Value::List(all) if !all.is_empty() => all.iter().map(Value::inline).collect::<Vec<_>>().join(","),
+        value if reveal => value.clone().revealed().inline(),
+        value => value.inline(),
+    };
+    let row = |field: &FieldChange| {
+        let words = match (field.before.as_ref().map(text), field.after.as_ref().map(text)) {
+            // Two different secrets look the same.
+            (Some(before), Some(after)) if before == after => format!("{after} (changed)"),
+            (Some(before), Some(after)) => format!("{before} -> {after}"),
+            (Some(before), None) => format!("was {before}"),
+            (None, after) => after.unwrap_or_default(),
+        };
+        Row::new(&*field.name, words)
+    };
+    fields.into_iter().filter(|field| !field.is_nothing()).map(row).collect()
+}
+
+impl Page {
+    /// Adds one event in the history of an object.
+    pub fn event(&mut self, event: &Event<'_>, reveal: bool) {
+        let note = event.note.as_deref();
+        if !event.kind.is_of_object() {
+            return self.line(format!("-- {} (offset {})", note.unwrap_or_default(), event.offset), Tone::Quiet);
+        }
+        let tone = match event.kind {
+            EventKind::Removed | EventKind::Refused | EventKind::Untrusted | EventKind::Unread => Tone::Bad,
+            EventKind::Aborted | EventKind::Pending | EventKind::AppliedWithWarning => Tone::Notice,
+            _ => Tone::Heading,
+        };
+        let time = event.time.filter(|time| time.0 >= 0).map_or_else(String::new, |time| format!("{}  ", Clock(time)));
+        self.line(format!("{time}{} {} (offset {})", event.about.words(), event.kind.readable(), event.offset), tone);
+        let mut rows = field_rows(event.about.id.as_ref(), &event.fields, reveal);
+        if rows.is_empty() && event.kind == EventKind::Changed {
+            rows.push(Row::new("note", "same value as before"));
+        }
+        rows.extend(note.map(|note| Row::new("note", note)));
+        if let Some(origin) = &event.origin {
+            let file = origin.file.file_name().unwrap_or_default().to_string_lossy();
+            let leader = event.leader.map_or_else(String::new, |leader| format!(", leader {leader}"));
+            let (record, byte) = (event.record.unwrap_or("record"), origin.position);
+            let words = format!("{record} at byte {byte} of {file} (epoch {}{leader})", origin.epoch);
+            rows.push(Row::new("record", words).toned(Tone::Quiet));
+        }
+        if event.kind == EventKind::Removed && event.about.kind == Some(Kind::Topic) {
+            rows.push(Row::new("by whom", WHO));
+        }
+        self.rows(rows);
+    }
+}
+
+/// The answer to "who deleted the topic".
+pub const WHO: &str = "The metadata does not record the user; check kafka-authorizer.log on the controllers.";
