@@ -4,9 +4,11 @@
 
 mod change;
 mod problem;
+mod wrap;
 
 pub use change::{WHO, action_words, field_rows, mark};
 pub use problem::{about, steps, test_for};
+pub use wrap::wrapped;
 
 use crate::problem::Severity;
 use crate::text::{PadLeft, PadRight, display_width, escape};
@@ -64,7 +66,7 @@ pub struct Row {
     pub tone: Option<Tone>,
     /// The path in the tree of the object that it is about: `/image/topics/byName/orders`.
     pub leads_to: Option<String>,
-    /// Whether its words are to be pasted, and so never wrapped.
+    /// Whether all of its words are one shell command.
     pub is_command: bool,
 }
 
@@ -197,8 +199,8 @@ fn laid_out(blanks: usize, rows: &[Row], width: Option<usize>, lines: &mut Vec<L
     let room = width.map_or(usize::MAX, |width| width.saturating_sub(taken));
     for (row, label) in rows.iter().zip(labels) {
         let mut label = label.as_str();
-        let room = if row.is_command { usize::MAX } else { room };
-        for words in wrapped(&escape(&row.words), room) {
+        let wrap = if row.is_command { wrap::command } else { wrapped };
+        for words in wrap(&escape(&row.words), room) {
             let label =
                 (Some(Tone::Quiet), format!("{:blanks$}{}  ", "", PadRight(std::mem::take(&mut label), widest)));
             lines.push(Line { pieces: vec![label, (row.tone, words)], leads_to: row.leads_to.clone() });
@@ -248,34 +250,9 @@ fn shortened(name: &str, most: usize) -> String {
     format!("{begin}…{end}")
 }
 
-/// Wraps at spaces. A word longer than the width gets its own line.
-pub fn wrapped(text: &str, width: usize) -> Vec<String> {
-    let mut lines = Vec::new();
-    let mut line = String::new();
-    for word in text.split(' ') {
-        let needed = display_width(&line).saturating_add(1).saturating_add(display_width(word));
-        if !line.is_empty() && needed > width {
-            lines.push(std::mem::take(&mut line).trim_end().to_owned());
-        }
-        if !line.is_empty() {
-            line.push(' ');
-        }
-        line.push_str(word);
-    }
-    lines.push(line);
-    lines
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{Page, Row, wrapped};
-
-    #[test]
-    fn words_wrap_and_long_ones_stay_whole() {
-        assert_eq!(wrapped("ab cd ef", 5), ["ab cd", "ef"]);
-        assert_eq!(wrapped("abcdefgh i", 5), ["abcdefgh", "i"]);
-        assert_eq!(wrapped("", 5), [""]);
-    }
+    use super::{Page, Row};
 
     #[test]
     fn every_line_of_a_row_leads_to_its_object() {

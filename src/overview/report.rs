@@ -234,7 +234,9 @@ impl Report {
             [(registered, report.controllers.len(), "controllers"), (voters, report.quorum.voters.len(), "voters")]
         {
             if all > told {
-                report.notes.push(format!("{told} of {all} {kind} are shown here: `kraftlens list {kind} PATH`"));
+                report
+                    .notes
+                    .push(format!("{told} of {all} {kind} are shown here; the command `list {kind}` shows all"));
             }
         }
         report

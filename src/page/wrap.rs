@@ -1,0 +1,91 @@
+//! Word wrapping that keeps shell commands ready to paste.
+
+use crate::text::display_width;
+
+/// Wraps at spaces. A word longer than the width gets its own line. A command in the text stays on one line if it fits,
+/// and is continued with backslashes otherwise.
+pub fn wrapped(text: &str, width: usize) -> Vec<String> {
+    if text.len() <= width {
+        return vec![text.to_owned()];
+    }
+    let words: Vec<&str> = text.split(' ').collect();
+    let (mut rest, mut lines) = (words.as_slice(), Vec::new());
+    while let Some((unit, after)) = rest.split_at_checked(command_length(rest).max(1)) {
+        match command(&unit.join(" "), width).as_slice() {
+            [one] => push(one, width, &mut lines),
+            several => lines.extend_from_slice(several),
+        }
+        rest = after;
+    }
+    lines.iter().map(|line| line.trim_end().to_owned()).collect()
+}
+
+/// Wraps a command between its arguments, never inside quotes or after an option.
+pub(super) fn command(text: &str, width: usize) -> Vec<String> {
+    if display_width(text) <= width {
+        return vec![text.to_owned()];
+    }
+    let mut arguments: Vec<String> = Vec::new();
+    let (mut is_quoted, mut is_option) = (false, false);
+    for word in text.split(' ') {
+        match arguments.last_mut() {
+            Some(last) if is_quoted || (is_option && !word.starts_with("--")) => last.extend([" ", word]),
+            _ => arguments.push(word.to_owned()),
+        }
+        is_quoted ^= word.replace("\\'", "").matches('\'').count() % 2 == 1;
+        is_option = word.starts_with("--");
+    }
+    let mut lines = Vec::new();
+    arguments.iter().for_each(|argument| push(argument, width.saturating_sub(2), &mut lines));
+    lines.iter_mut().rev().skip(1).for_each(|line| line.push_str(" \\"));
+    lines
+}
+
+fn push(word: &str, width: usize, lines: &mut Vec<String>) {
+    match lines.last_mut() {
+        Some(line) if line.is_empty() => line.push_str(word),
+        Some(line) if display_width(line).saturating_add(display_width(word)) < width => line.extend([" ", word]),
+        _ => lines.push(word.to_owned()),
+    }
+}
+
+/// How many of the first words are a command: anything in backticks, or one of Kafka's tools with its arguments.
+fn command_length(words: &[&str]) -> usize {
+    /// Bounds the search in text from a hostile file.
+    const LONGEST: usize = 64;
+    let Some((first, rest)) = words.split_first() else { return 0 };
+    if first.starts_with('`') && first.matches('`').count() == 1 {
+        return rest.iter().take(LONGEST).position(|word| word.contains('`')).map_or(0, |end| end.saturating_add(2));
+    }
+    if !(first.starts_with("kafka-") && first.ends_with(".sh")) {
+        return 0;
+    }
+    let is_argument = |(before, word): &(&&str, &&str)| {
+        let is_verb = word.ends_with("grade") || ["unregister", "describe", "format"].contains(*word);
+        !before.ends_with([':', ';', ',', '.']) && (before.starts_with("--") || word.contains('-') || is_verb)
+    };
+    words.iter().zip(rest).take(LONGEST).take_while(is_argument).count().saturating_add(1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::wrapped;
+
+    #[test]
+    fn words_wrap_and_long_ones_stay_whole() {
+        assert_eq!(wrapped("ab cd ef", 5), ["ab cd", "ef"]);
+        assert_eq!(wrapped("abcdefgh i", 5), ["abcdefgh", "i"]);
+        assert_eq!(wrapped("", 5), [""]);
+    }
+
+    #[test]
+    fn wrapped_commands_can_be_pasted() {
+        assert_eq!(wrapped("then run `kraftlens info x`", 20), ["then run", "`kraftlens info x`"]);
+        assert_eq!(wrapped("`kraftlens info 'a b c'`", 20), ["`kraftlens info \\", "'a b c'`"]);
+        assert_eq!(
+            wrapped("run kafka-cluster.sh unregister --id 3, then wait for it", 22),
+            ["run", "kafka-cluster.sh \\", "unregister --id 3,", "then wait for it"]
+        );
+        assert_eq!(wrapped("kafka-topics.sh lists all of them", 22), ["kafka-topics.sh lists", "all of them"]);
+    }
+}
