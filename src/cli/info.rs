@@ -12,7 +12,7 @@ use crate::diagnosis::look;
 use crate::error::Result;
 use crate::image::State;
 use crate::log::Log;
-use crate::overview::{self, Comparison, Copy, Kin, Report, namesakes};
+use crate::overview::{self, Comparison, Copy, Extras, Kin, Report, namesakes};
 use crate::page::Page;
 use crate::problem::Severity;
 use crate::text::shell_word;
@@ -72,6 +72,8 @@ const ASKED: u64 = 20 * Effort::MOST;
 const LEAST: u64 = 1 << 20;
 /// The most copies that are compared at once.
 const COMPARED: usize = 200;
+/// With the two lines that suggest what to run next, this makes 15.
+const LINES: usize = 13;
 
 pub(crate) fn run(args: &InfoArgs, common: &Common, console: &mut Console<'_>) -> Answer {
     let mut outcome = Outcome::default();
@@ -147,7 +149,9 @@ pub(crate) fn run(args: &InfoArgs, common: &Common, console: &mut Console<'_>) -
     }
     let notes = comparison.as_ref().map(namesakes).unwrap_or_default();
     let unread: Vec<String> = unread.iter().map(Unread::words).collect();
-    let mut page = overview::page(&args.path, &sorted, &all, &notes, &unread);
+    let lines = if args.all { usize::MAX } else { LINES };
+    let extras = Extras { warnings: &common.warnings.take(), notes: &notes, unread: &unread, lines };
+    let mut page = overview::page(&args.path, &sorted, &all, &extras);
     if args.all {
         for copy in &sorted {
             page.gap();
@@ -171,11 +175,7 @@ fn more(given: &Path, copies: &[Copy<'_>], common: &Common, page: &mut Page) {
     }
     page.gap();
     let words = match copies {
-        // An audit is of one copy.
-        [first, _, ..] => {
-            let audit = common.hint(&["audit", &first.report().subject.path]);
-            format!("More: --all, `kraftlens compare {shown}`, or `{audit}`")
-        }
+        [_, _, ..] => format!("More: --all, `{audit}`, or `kraftlens compare {shown}`"),
         _ if has_partitions(given) => {
             format!("More: --all, `{audit}`, and `kraftlens disks {shown}` for the partitions that are here")
         }

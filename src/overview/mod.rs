@@ -24,7 +24,7 @@ pub(crate) use details::details;
 pub(crate) use growth::{FlappingReport, GrowthReport};
 pub(crate) use healthy::last_healthy;
 pub(crate) use incomplete::Incomplete;
-pub(crate) use page::page;
+pub(crate) use page::{Extras, page};
 pub(crate) use quorum::{QuorumReport, controllers};
 pub(crate) use report::Report;
 pub(crate) use subject::Subject;

@@ -12,37 +12,57 @@ use crate::tree::level_name;
 use std::cmp::Reverse;
 use std::path::Path;
 
-/// The lines of an answer.
-const LINES: usize = 15;
-/// How many rows say what stands out, and how many name a copy.
-const ROWS: usize = 5;
-/// How many clusters have a row.
-const CLUSTERS: usize = 8;
+/// What the page shows besides the copies, and how long it may be.
+#[derive(Default)]
+pub(crate) struct Extras<'a> {
+    /// Warnings about incomplete states, which come first.
+    pub(crate) warnings: &'a [String],
+    /// How the clusters are related.
+    pub(crate) notes: &'a [String],
+    pub(crate) unread: &'a [String],
+    /// The line limit, before wrapping.
+    pub(crate) lines: usize,
+}
+
+/// Keeps `most` rows, the last of which counts the others.
+fn shorten(rows: &mut Vec<Row>, most: usize) {
+    if rows.len() > most {
+        let more = rows.split_off(most.saturating_sub(1)).len();
+        rows.push(Row::new("", format!("and {more} more: --all shows them")));
+    }
+}
 
 /// A highlighted row.
 fn noted(label: &str, words: impl Into<String>) -> Row {
     Row::new(label, words).toned(Tone::Notice)
 }
 
-/// The page for all copies below a path, grouped by cluster. `notes` describe how the clusters are related.
-pub(crate) fn page(path: &Path, copies: &[Copy<'_>], all: &[Kin], notes: &[String], unread: &[String]) -> Page {
+/// The page for all copies below a path, grouped by cluster.
+pub(crate) fn page(path: &Path, copies: &[Copy<'_>], all: &[Kin], extras: &Extras<'_>) -> Page {
+    let Extras { warnings, notes, unread, mut lines } = *extras;
     let mut page = Page::default();
+    if let Some((first, rest)) = warnings.split_first() {
+        page.line(first, Tone::Bad);
+        page.line(rest.join(" "), None);
+        lines = lines.saturating_sub(2);
+    }
     let clusters = copies.chunk_by(|_, next| matches!(next, Copy::Other(..))).zip(all);
     let clusters = clusters.filter_map(|(copies, kin)| Cluster::of(path, copies, kin.compared.as_ref()));
     let mut clusters: Vec<Cluster<'_>> = clusters.collect();
-    let mut rows: Vec<Row> = unread.iter().take(ROWS).map(|one| noted("not read", one)).collect();
+    let mut rows: Vec<Row> = unread.iter().map(|one| noted("not read", one)).collect();
+    shorten(&mut rows, lines / 4);
     if let [cluster] = clusters.as_slice() {
-        cluster.print(rows, &mut page);
+        cluster.print(rows, lines, &mut page);
     } else {
         clusters.sort_by_key(|cluster| Reverse(cluster.severity()));
         let (words, tone) = of_several(&clusters, notes.is_empty());
         page.line(words, tone);
         page.gap();
-        rows.extend(clusters.iter().take(CLUSTERS).map(Cluster::row));
-        if let more @ 1.. = clusters.len().saturating_sub(CLUSTERS) {
-            rows.push(Row::new("", format!("and {more} more: --all shows them")));
-        }
-        rows.extend(notes.iter().map(|note| noted("note", note)));
+        let mut notes: Vec<Row> = notes.iter().map(|note| noted("note", note)).collect();
+        shorten(&mut notes, lines / 4);
+        rows.extend(clusters.iter().map(Cluster::row));
+        shorten(&mut rows, lines.saturating_sub(2).saturating_sub(notes.len()));
+        rows.extend(notes);
         page.rows(rows);
     }
     page
@@ -133,7 +153,7 @@ impl<'a> Cluster<'a> {
         Some(if is_furthest { first } else { format!("{}: {first}", name(self.path, self.chief)) })
     }
 
-    /// Among others.
+    /// Its row in a list of clusters.
     fn row(&self) -> Row {
         let notes = self.notes();
         let mut words = self.headline(notes.is_empty());
@@ -147,29 +167,41 @@ impl<'a> Cluster<'a> {
         Row::new(name(self.path, self.furthest), words).toned(self.tone())
     }
 
-    /// Alone.
-    fn print(&self, mut rows: Vec<Row>, page: &mut Page) {
-        rows.extend(self.notes());
-        let is_calm = rows.is_empty();
+    /// The page for a single cluster. Lines go to the steps first, then to the facts, other notes, the list of copies, and
+    /// the evidence.
+    fn print(&self, mut notes: Vec<Row>, lines: usize, page: &mut Page) {
+        notes.extend(self.notes());
+        let is_calm = notes.is_empty() && self.at_odds().is_none() && self.cause().is_none();
         page.line(self.headline(is_calm), self.tone().unwrap_or(Tone::Heading));
         let next = self.next(is_calm);
-        let facts = facts(self.path, self.copies, self.furthest);
-        // With three gaps and what else there is to ask.
-        let taken = facts.len().saturating_add(5).saturating_add(usize::from(next.is_some()));
-        // What to do is never left out.
-        let steps = self.at_odds().map_or(0, |bad| bad.rows().len());
-        let most = LINES.saturating_sub(taken).clamp(2, ROWS).max(steps.saturating_add(1));
+        let (steps, mut evidence) = (self.steps(), self.cause().map(about).unwrap_or_default());
+        // The headline and the empty lines.
+        let fixed = if is_calm { 2 } else { 3 };
+        let room = lines.saturating_sub(fixed).saturating_sub(next.is_some().into()).saturating_sub(steps.len());
+        let wanted = notes.len().saturating_add(evidence.len().min(1));
+        let mut facts = facts(self.path, self.copies, self.furthest, room.saturating_sub(wanted));
+        facts.truncate(room.saturating_sub(notes.len().min(2)));
+        let room = room.saturating_sub(facts.len());
+        shorten(&mut notes, room);
+        evidence.truncate(room.saturating_sub(notes.len()));
         next.into_iter().for_each(|next| page.line(next, None));
-        page.gap();
-        if rows.len() > most {
-            let more = rows.split_off(most.saturating_sub(1)).len();
-            rows.push(Row::new("", format!("and {more} more")));
-        }
-        page.rows(rows);
-        if !is_calm {
+        for rows in [[evidence, steps, notes].concat(), facts].into_iter().filter(|rows| !rows.is_empty()) {
             page.gap();
+            page.rows(rows);
         }
-        page.rows(facts);
+    }
+
+    /// The problem in the headline, unless that is about a disagreement between copies.
+    fn cause(&self) -> Option<&Cause> {
+        self.chief.diagnosis.problems.first().filter(|_| self.at_odds().is_none())
+    }
+
+    /// The steps that are not in the second line.
+    fn steps(&self) -> Vec<Row> {
+        let Some(Cause { problem, .. }) = self.cause() else {
+            return self.at_odds().map(Answer::rows).unwrap_or_default();
+        };
+        steps(problem).skip(problem.steps.iter().take_while(|step| step.when.is_none()).count()).collect()
     }
 
     /// What to do, or what comes next.
@@ -222,17 +254,11 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// Steps, causes, consequences and other problems, most important first.
+    /// Other problems and notes, most important first.
     fn notes(&self) -> Vec<Row> {
         let mut rows = Vec::new();
         let at_odds = self.at_odds();
-        rows.extend(at_odds.into_iter().flat_map(Answer::rows));
         let problems = if at_odds.is_some() { &[] } else { self.chief.diagnosis.problems.as_slice() };
-        if let Some(first) = problems.first() {
-            // Unconditional steps are already in the second line.
-            let above = first.problem.steps.iter().take_while(|step| step.when.is_none()).count();
-            rows.extend(steps(&first.problem).skip(above));
-        }
         if let Some(second) = problems.get(1) {
             let more = match problems.len().saturating_sub(2) {
                 0 => String::new(),
@@ -242,7 +268,6 @@ impl<'a> Cluster<'a> {
             let row = Row::new("also", capital(&second.summary) + &more).toned(Tone::of(second.severity));
             rows.push(row.leading_to("/problems"));
         }
-        rows.extend(problems.first().into_iter().flat_map(about));
         let parted = self.copies.iter().filter_map(|copy| match copy {
             Copy::Other(_, _, parted) => *parted,
             Copy::Furthest(_) => None,
@@ -279,8 +304,8 @@ fn name(path: &Path, report: &Report) -> String {
     below.strip_suffix("/__cluster_metadata-0").unwrap_or(&below).to_owned()
 }
 
-/// Whose copy this is, and of what.
-fn facts(path: &Path, copies: &[Copy<'_>], report: &Report) -> Vec<Row> {
+/// Whose copy this is, and of what. Each copy gets a row if all rows fit in `room`.
+fn facts(path: &Path, copies: &[Copy<'_>], report: &Report, room: usize) -> Vec<Row> {
     let id = match report.subject.cluster_id.as_deref() {
         Some("") => "id empty",
         Some(id) => id,
@@ -296,9 +321,11 @@ fn facts(path: &Path, copies: &[Copy<'_>], report: &Report) -> Vec<Row> {
     let mut rows = vec![cluster.leading_to("/image/features")];
     if let [_] = copies {
         rows.push(Row::new("this copy", node(report) + &up_to(report)).leading_to("/files"));
+    } else if copies.len().saturating_add(if is_empty { 1 } else { 4 }) > room {
+        let words = format!("{}; the state below is from {}{}", copies.len(), name(path, report), up_to(report));
+        rows.push(Row::new("copies", words));
     } else {
-        let most = if copies.len() > ROWS { ROWS.saturating_sub(1) } else { ROWS };
-        rows.extend(copies.iter().take(most).map(|copy| {
+        rows.extend(copies.iter().map(|copy| {
             let copy = copy.report();
             let up_to = match (&copy.diagnosis.situation, reach(copy).1) {
                 (Situation::NeverStarted, _) => ", never started".to_owned(),
@@ -307,9 +334,6 @@ fn facts(path: &Path, copies: &[Copy<'_>], report: &Report) -> Vec<Row> {
             };
             Row::new(name(path, copy), node(copy) + &up_to)
         }));
-        if let more @ 1.. = copies.len().saturating_sub(most) {
-            rows.push(Row::new("", format!("and {more} more copies")));
-        }
     }
     if !is_empty {
         rows.push(Row::new("quorum", quorum(report)).leading_to("/quorum"));

@@ -5,7 +5,7 @@ use crate::audit::{Audit, Effort, Parameters, rule};
 use crate::diagnosis::{Cause, Diagnosis, Situation, look};
 use crate::image::State;
 use crate::log::Log;
-use crate::overview::{Copy, Incomplete, Kin, Report, last_healthy, page};
+use crate::overview::{Copy, Extras, Incomplete, Kin, Report, last_healthy, page};
 use crate::page::{Line, Page, Row, Tone, about, test_for};
 use crate::problem::Severity;
 use crate::text::counted;
@@ -14,8 +14,8 @@ use crate::tree::Secrets;
 /// What is known of it.
 #[derive(Clone, Debug)]
 pub(super) struct Judged {
-    /// That the state lacks records of a newer Kafka, a sentence each.
-    incomplete: Vec<String>,
+    /// Whether the state lacks records of a newer Kafka.
+    lacks_records: bool,
     /// What `info` says.
     overview: Page,
     diagnosis: Diagnosis,
@@ -35,10 +35,11 @@ impl Judged {
             false => Audit::unruled(state.clone()),
         };
         let report = Report::of(&audit, log.path(), Secrets::Masked);
+        let warnings = Incomplete::of(state).map(|incomplete| incomplete.summary).unwrap_or_default();
+        let extras = Extras { warnings: &warnings, lines: 13, ..Extras::default() };
         let overview =
-            page(log.path(), &[Copy::Furthest(&report)], &[Kin { copies: vec![0], compared: None }], &[], &[]);
-        let incomplete = Incomplete::of(state).map(|incomplete| incomplete.summary).unwrap_or_default();
-        Some(Self { incomplete, overview, diagnosis: report.diagnosis, was_well: false })
+            page(log.path(), &[Copy::Furthest(&report)], &[Kin { copies: vec![0], compared: None }], &extras);
+        Some(Self { lacks_records: !warnings.is_empty(), overview, diagnosis: report.diagnosis, was_well: false })
     }
 
     /// Whether anything is wrong.
@@ -59,7 +60,7 @@ impl Judged {
 
     /// `2 errors, 1 warning`, and how bad that is; none when it is not known whether anything is wrong.
     pub(super) fn verdict(&self) -> Option<(Option<Severity>, String)> {
-        if !self.incomplete.is_empty() {
+        if self.lacks_records {
             return Some((Some(Severity::Error), "incomplete".to_owned()));
         }
         let count =
@@ -75,11 +76,6 @@ impl Judged {
 
     /// What `info` says, at a width. The first sentence leads to the first problem.
     pub(super) fn overview(&self, width: usize) -> Vec<Line> {
-        let mut page = Page::default();
-        self.incomplete.iter().for_each(|words| page.line(words, Tone::Bad));
-        if !self.incomplete.is_empty() {
-            page.gap();
-        }
         let mut lines = self.overview.lines(Some(width));
         if !self.diagnosis.problems.is_empty() {
             let is_gap = |line: &Line| line.pieces.iter().all(|(_, text)| text.is_empty());
@@ -98,8 +94,8 @@ impl Judged {
             more.line("", None);
             more.line(words, Tone::Quiet);
         }
-        let [before, behind] = [page, more].map(|page| page.lines(Some(width)));
-        before.into_iter().chain(lines).chain(behind).collect()
+        lines.extend(more.lines(Some(width)));
+        lines
     }
 
     /// All problems: what follows from each, and what to do first. Each leads to its own page.

@@ -2,6 +2,7 @@
 
 use super::{arg, kraftlens};
 use crate::support::{project, samples};
+use std::path::PathBuf;
 
 #[test]
 fn a_cluster_that_is_well_fits_fifteen_lines() {
@@ -22,11 +23,17 @@ fn a_cluster_that_is_well_fits_fifteen_lines() {
     }
 }
 
+/// Every case and sample as a whole, and every directory directly in it.
 #[test]
-fn a_cluster_with_problems_fits_fifteen_lines() {
-    for case in ["BR-42-leaderless-partitions", "KF-10-migration-state-that-skipped-its-steps"] {
-        let ran = kraftlens(["info", arg(&project().join("tests/cases").join(case))]);
-        assert!(ran.out.lines().count() <= 15, "{}", ran.out);
+fn every_case_and_sample_fits_fifteen_lines() {
+    let below = |path: &PathBuf| {
+        std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()).filter(|path| path.is_dir())
+    };
+    let cases: Vec<PathBuf> = [project().join("tests/cases"), samples()].iter().flat_map(below).collect();
+    let parts = cases.iter().flat_map(below).filter(|path| !path.ends_with("__cluster_metadata-0"));
+    for path in parts.chain(cases.iter().cloned()) {
+        let ran = kraftlens(["info", arg(&path)]);
+        assert!(ran.out.lines().count() <= 15, "{}:\n{}", path.display(), ran.out);
     }
 }
 
