@@ -183,13 +183,13 @@ impl Model {
 
 /// None when there is too much to read for a first look.
 fn verdict(folders: &[PathBuf], options: &Options) -> Option<Verdict> {
-    let mut states = Vec::new();
+    let (mut paths, mut states) = (Vec::new(), Vec::new());
     for folder in folders {
         if let Ok(log) = Log::open(folder, options) {
+            paths.push(folder.to_string_lossy().into_owned());
             states.push(State::read(Effort::First.takes(&log).then(|| Arc::new(log))?));
         }
     }
-    let paths: Vec<String> = folders.iter().map(|folder| folder.to_string_lossy().into_owned()).collect();
     let is_partial = states.len() < folders.len();
     Some(Comparison::of(&paths, &states, options, false, is_partial).headline())
 }

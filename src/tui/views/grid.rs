@@ -16,7 +16,7 @@ use ratatui::text::Line as Text;
 use ratatui::widgets::{Cell, Row, StatefulWidget as _, Table, TableState};
 
 /// Spaces between columns.
-const GAP: usize = 2;
+pub(super) const GAP: usize = 2;
 /// Columns of the screen before a line: its sign, and the gap after that.
 const SIGN: usize = 3;
 
@@ -59,8 +59,13 @@ pub(in crate::tui) fn fitted(columns: &[(&str, usize)], lines: &[Line<'_>], widt
     heads
 }
 
+/// The width that is left after the last column.
+pub(super) fn spare(heads: &[Head], width: usize) -> usize {
+    width.saturating_sub(placed(heads, usize::MAX).last().map_or(0, |(_, place)| place.end))
+}
+
 /// Narrows the widest columns until the last one is seen in a width: all of it, or enough to read by.
-fn make_room(heads: &mut [Head], width: usize) {
+pub(super) fn make_room(heads: &mut [Head], width: usize) {
     /// What is enough of the last column, and what others keep.
     const ENOUGH: usize = 12;
     let Some((last, others)) = heads.split_last_mut() else {
@@ -73,8 +78,8 @@ fn make_room(heads: &mut [Head], width: usize) {
         if taken.fold(0, usize::saturating_add) <= room {
             return;
         }
-        match others.iter_mut().max_by_key(|head| head.width) {
-            Some(widest) if widest.width > ENOUGH => widest.width = widest.width.saturating_sub(1),
+        match others.iter_mut().filter(|head| head.width > head.name.len().max(ENOUGH)).max_by_key(|head| head.width) {
+            Some(widest) => widest.width = widest.width.saturating_sub(1),
             _ => return,
         }
     }

@@ -2,9 +2,9 @@
 
 use crate::model::{Field, Kind, Type};
 use crate::text::display_width;
-use crate::tui::views::grid::Head;
+use crate::tui::views::grid::{self, Head};
 
-/// The maximum column width.
+/// The maximum column width, unless there is room to spare.
 const MOST: usize = 32;
 /// The same for paths: the name of a snapshot, and that there is something before it.
 const PATH: usize = 44;
@@ -32,6 +32,8 @@ pub(super) struct Columns {
     first: usize,
     sorted: Option<(&'static Field, bool)>,
     all: bool,
+    /// The width of the table.
+    pub(super) width: usize,
 }
 
 impl Columns {
@@ -39,7 +41,7 @@ impl Columns {
     pub(super) fn usual(kind: Kind, one_topic: bool) -> Self {
         let usual = kind.fields().filter(|column| is_usual(column));
         let usual = usual.filter(|column| !(one_topic && column.name == "topic"));
-        Self { shown: usual.map(Shown::new).collect(), first: 1, sorted: None, all: false }
+        Self { shown: usual.map(Shown::new).collect(), first: 1, sorted: None, all: false, width: 0 }
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &'static Field> {
@@ -96,6 +98,7 @@ impl Columns {
 
     /// Those that are on the screen, as far as there is room.
     pub(super) fn heads(&self) -> Vec<Head> {
+        let width = self.width;
         let shown = self.shown.iter().enumerate();
         let shown = shown.filter(|(place, _)| *place == 0 || *place >= self.first);
         let head = |(place, shown): (usize, &Shown)| {
@@ -115,7 +118,18 @@ impl Columns {
                 by_end: is_path,
             }
         };
-        shown.map(head).collect()
+        let mut heads: Vec<Head> = shown.map(head).collect();
+        let mut spare = grid::spare(&heads, width);
+        for head in &mut heads {
+            let more = self.shown.get(head.cell).map_or(0, |shown| shown.needs).saturating_sub(head.width).min(spare);
+            head.width = head.width.saturating_add(more);
+            spare = spare.saturating_sub(more);
+        }
+        // The first column names the row, so it keeps its width.
+        if let Some((first, rest)) = heads.split_first_mut().filter(|_| !self.all) {
+            grid::make_room(rest, width.saturating_sub(first.width).saturating_sub(grid::GAP));
+        }
+        heads
     }
 }
 
@@ -128,6 +142,10 @@ fn is_usual(column: &Field) -> bool {
 fn title(column: &Field) -> String {
     match column.name {
         "replicationFactor" => return "RF".to_owned(),
+        "permissionType" => return "access".to_owned(),
+        "resourceType" => return "type".to_owned(),
+        "resourceName" => return "name".to_owned(),
+        "patternType" => return "pattern".to_owned(),
         "underReplicated" => return "out of sync".to_owned(),
         _ => {}
     }

@@ -215,7 +215,8 @@ impl View for TableView {
         Step::Stay
     }
 
-    fn settle(&mut self, world: &World, (_, height): (usize, usize)) {
+    fn settle(&mut self, world: &World, (width, height): (usize, usize)) {
+        self.columns.width = width;
         if let Some(found) = answer(&mut self.task) {
             self.take(found, world);
         }
