@@ -205,7 +205,7 @@ fn secrets_are_masked_and_their_change_is_seen() {
     }
     let path = arg(folder.path());
     let ran = kraftlens(["history", path, "broker:1"]);
-    assert!(ran.out.contains("[redacted] -> [redacted]  (another value)"), "{}", ran.out);
+    assert!(ran.out.contains("[redacted] (changed)"), "{}", ran.out);
 }
 
 /// Offsets and objects as kafka-dump-log prints them for this segment.

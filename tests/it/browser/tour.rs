@@ -73,7 +73,7 @@ fn an_object_leads_to_its_bytes_its_record_and_its_history() {
     session.press("b").see("Kw2VS5wuTUquOQK7Rq2PBQ");
     // The list is there, and not only the record that is looked for.
     session.press("<Enter>").see("━ records").see("offset 221").see("weird_name-1.2-0");
-    session.press("H").see("━ history: 9").see("leader 2 → none");
+    session.press("H").see("━ history: 9").see("leader 2 -> none");
     session.press("<Esc>").see("━ records");
     session.press(":offset 163").see("partition change");
     session.press("<Enter>").see("offset 163").press("q");
@@ -138,7 +138,7 @@ fn other_moments_are_gone_to_marked_and_compared() {
     let mut session = Session::browse(SAMPLE);
     session.see("━ overview").press(":partitions<Enter>").see("━ partitions: 19");
     session.press(":@163<Enter>").see("(offset 163) · ");
-    session.see("partition orders-2  leader 3 → 2");
+    session.see("partition orders-2  leader 3 -> 2");
     // The mark is for where the keys before it lead.
     session.press("m").see("mark at 163");
     session.press(":@186<Enter>").see("(offset 186) · ").press("D");

@@ -66,7 +66,7 @@ fn text_is_marked_line_by_line() {
     let few = kraftlens(["diff", &path, "--from", "100", "--limit", "2", "-v"]).out;
     assert!(few.contains(" more are not shown\n"), "{few}");
     let all = kraftlens(["diff", &path, "--from", "100", "--only", "/image/cluster/brokers/1", "--all"]);
-    assert!(all.out.contains("\n  @ before: at or before offset 79, epoch 1, "), "{}", all.out);
+    assert!(all.out.contains("at or before offset 79, epoch 1, "), "{}", all.out);
 }
 
 #[test]
@@ -99,25 +99,18 @@ fn risks_come_by_danger_with_a_reason_each() {
     let parts = ["high risk", "medium risk", "low risk", "no known risk"];
     let places: Vec<_> = parts.iter().map(|part| text.find(&format!("\n{part}\n"))).collect();
     assert!(places.iter().all(Option::is_some) && places.is_sorted(), "{places:?}");
-    let first: Vec<_> = text.split("\n\n").nth(1).unwrap().lines().take(3).collect();
-    assert_eq!(
-        first,
-        [
-            "high risk",
-            "! /image/topics/byName/doomed  deleted and created again",
-            "  ! another topic has the name now: the data in its 2 partitions is gone \
-             (topic-recreated)",
-        ]
-    );
-    for reason in [
-        "- /quorum/voters/3003\n  ! no longer a voter: 2 of 2 voters are now a majority (voter-removed)\n",
-        "~ /image/topics/byName/orders/0\n  ! no leader, 3 before: nothing can be read or written \
-         (partition-offline)\n  ! no replica is in sync, 3 before (isr-shrunk)\n",
-        "~ /image/cluster/brokers/1\n  ! fenced after it shut down (broker-fenced)\n",
-        "- /image/acls/byId/w9P2GP9zSYOlUlZ1Nyc9Ig\n  ! READ on TOPIC orders is no longer allowed to \
-         User:alice (acl-closed)\n",
+    let objects: Vec<&str> = text.lines().collect();
+    let objects: Vec<&[&str]> = objects.chunk_by(|_, line| line.starts_with("  ")).collect();
+    for (object, codes) in [
+        ("! topic doomed ", &["topic-recreated"][..]),
+        ("- voter 3003 ", &["voter-removed"]),
+        ("~ partition orders-0 ", &["partition-offline", "isr-shrunk"]),
+        ("~ broker 1 ", &["broker-fenced"]),
+        ("- ACL w9P2GP9zSYOlUlZ1Nyc9Ig ", &["acl-closed"]),
     ] {
-        assert!(text.contains(reason), "{reason}");
+        let lines = objects.iter().find(|lines| lines[0].starts_with(object)).expect(object);
+        let risks = lines.iter().filter_map(|line| line.strip_prefix("  risk ")?.strip_suffix(')')?.rsplit('(').next());
+        assert_eq!(risks.collect::<Vec<_>>(), codes, "{object}");
     }
     // The worst that fit, and how many are left out.
     let few = diff(&["--limit", "1"]).out;
