@@ -73,7 +73,7 @@ pub(super) fn choose(path: &Path, common: &Common) -> Result<PathBuf> {
         };
     };
     let chosen = paths.get(copy).map(PathBuf::from).unwrap_or_default();
-    common.note(format!("reading {} in {}", compared.rank(copy), chosen.display()));
+    common.note(format!("reading {}: {}", compared.rank(copy), chosen.display()));
     for error in unread {
         common.note(format!("not read: {error}"));
     }

@@ -141,9 +141,11 @@ impl<'a> Here<'a> {
         for argument in arguments {
             let path = self.absolute(argument);
             let mut nodes = self.tree.find(&path);
-            if nodes.is_empty()
-                && let Ok(query) = argument.parse()
-            {
+            // A bare name is a topic, or else a partition.
+            for query in [argument.parse(), format!("partition:{argument}").parse()].into_iter().flatten() {
+                if !nodes.is_empty() {
+                    break;
+                }
                 let paths = crate::model::paths(&query, self.tree.state());
                 nodes = paths.iter().flat_map(|path| self.tree.find(path)).collect();
             }

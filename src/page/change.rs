@@ -32,11 +32,10 @@ pub fn action_words(action: Action) -> &'static str {
 /// One row per field that has a value on either side: `leader  1 -> 2`.
 pub fn field_rows<'a>(id: Option<&Id>, fields: impl IntoIterator<Item = &'a FieldChange>, reveal: bool) -> Vec<Row> {
     let is_level = matches!(id, Some(Id::Feature(name)) if **name == *METADATA_VERSION);
-    let text = |value: &Value| match value {
+    let text = |value: &Value| match &if reveal { value.clone().revealed() } else { value.clone() } {
         Value::Text(text) if text.is_empty() => "\"\"".to_owned(),
         Value::Int(level) if is_level => LevelText(i16::try_from(*level).unwrap_or(i16::MAX)).to_string(),
         Value::List(all) if !all.is_empty() => all.iter().map(Value::inline).collect::<Vec<_>>().join(","),
-        value if reveal => value.clone().revealed().inline(),
         value => value.inline(),
     };
     let row = |field: &FieldChange| {
@@ -53,8 +52,8 @@ pub fn field_rows<'a>(id: Option<&Id>, fields: impl IntoIterator<Item = &'a Fiel
 }
 
 impl Page {
-    /// Adds one event in the history of an object.
-    pub fn event(&mut self, event: &Event<'_>, reveal: bool) {
+    /// Adds one event in the history of an object, optionally with the position of its record.
+    pub fn event(&mut self, event: &Event<'_>, reveal: bool, with_record: bool) {
         let note = event.note.as_deref();
         if !event.kind.is_of_object() {
             return self.line(format!("-- {} (offset {})", note.unwrap_or_default(), event.offset), Tone::Quiet);
@@ -71,7 +70,7 @@ impl Page {
             rows.push(Row::new("note", "same value as before"));
         }
         rows.extend(note.map(|note| Row::new("note", note)));
-        if let Some(origin) = &event.origin {
+        if let Some(origin) = event.origin.as_ref().filter(|_| with_record) {
             let file = origin.file.file_name().unwrap_or_default().to_string_lossy();
             let leader = event.leader.map_or_else(String::new, |leader| format!(", leader {leader}"));
             let (record, byte) = (event.record.unwrap_or("record"), origin.position);

@@ -36,7 +36,7 @@ impl Judged {
         };
         let report = Report::of(&audit, log.path(), Secrets::Masked);
         let warnings = Incomplete::of(state).map(|incomplete| incomplete.summary).unwrap_or_default();
-        let extras = Extras { warnings: &warnings, lines: 13, ..Extras::default() };
+        let extras = Extras { warnings: &warnings, lines: 12, ..Extras::default() };
         let overview =
             page(log.path(), &[Copy::Furthest(&report)], &[Kin { copies: vec![0], compared: None }], &extras);
         Some(Self { lacks_records: !warnings.is_empty(), overview, diagnosis: report.diagnosis, was_well: false })
@@ -69,6 +69,8 @@ impl Judged {
         let words = counts.iter().filter(|(n, ..)| *n > 0).map(|(n, one, many)| counted(n, one, many));
         let words = words.collect::<Vec<_>>().join(", ");
         match words.is_empty() {
+            // Every partition is offline then, which would contradict "nothing is wrong".
+            true if self.is_stopped() => self.is_complete().then(|| (None, "shut down".to_owned())),
             true => self.is_complete().then(|| (None, "nothing is wrong".to_owned())),
             false => Some((self.diagnosis.worst(), words)),
         }

@@ -26,7 +26,7 @@ impl Form for Text {
 
     fn event(&mut self, event: &Event<'_>, out: &mut dyn Write) -> io::Result<()> {
         let mut page = Page::default();
-        page.event(event, self.reveal);
+        page.event(event, self.reveal, true);
         self.paint.page(&page, self.width, out)
     }
 

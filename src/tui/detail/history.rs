@@ -122,7 +122,7 @@ fn read(log: &Arc<Log>, query: Query, secrets: Secrets, watch: &Watch) -> Option
             events.pop_front();
         }
         let mut page = Page::default();
-        page.event(event, secrets == Secrets::Revealed);
+        page.event(event, secrets == Secrets::Revealed, false);
         let in_log = event.origin.as_ref().is_some_and(|origin| !origin.in_checkpoint);
         events.push_back((in_log.then_some(event.offset), page));
     });

@@ -1,6 +1,6 @@
 //! Screens as pictures for the guide: SVG made from the cells that are drawn.
 
-use super::{DYNAMIC, MARKED, STATIC, keys, opened};
+use super::{DYNAMIC, keys, opened};
 use crate::tui::frame;
 use crate::tui::theme::Theme;
 use ratatui::Terminal;
@@ -20,14 +20,12 @@ const TEXT: [u8; 3] = [0xe6, 0xed, 0xf3];
 
 /// The pictures: file, sample, columns and rows, keys that lead there.
 const PICTURES: &[(&str, &str, (u16, u16), &str)] = &[
-    ("overview", "tests/cases/BR-42-leaderless-partitions", (110, 18), "1"),
+    ("overview", "tests/cases/RF-01-cluster-that-was-stopped/one-broker-down", (100, 19), "1"),
     ("topics", DYNAMIC, (150, 20), "2jjj"),
     ("partitions", DYNAMIC, (110, 18), ":partitions<Enter>/minIsr > 1"),
-    ("mark", MARKED, (110, 20), "4"),
     ("records", DYNAMIC, (110, 20), "7"),
     ("bytes", DYNAMIC, (110, 24), ":/image/topics/byName/orders/3<Enter>bjj"),
     ("history", DYNAMIC, (110, 22), ":/image/topics/byName/orders/3<Enter>H"),
-    ("configs", STATIC, (110, 18), "55/log.retention"),
 ];
 
 /// Text and background of a cell, as GitHub's dark theme has the terminal's colors.
@@ -55,7 +53,7 @@ fn svg(buffer: &Buffer) -> String {
     let mut out = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" \
          font-family=\"ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans Mono', monospace\" \
-         font-size=\"13\" xml:space=\"preserve\">\n\
+         font-size=\"13\">\n\
          <rect width=\"{width}\" height=\"{height}\" rx=\"8\" fill=\"{}\"/>\n",
         hex(BACKGROUND)
     );
@@ -71,7 +69,7 @@ fn svg(buffer: &Buffer) -> String {
     out
 }
 
-/// Cells of one style. Their width is told, for every reader has another font.
+/// Cells of one style. Their width is explicit, because fonts differ.
 fn write_run(out: &mut String, run: &[Cell], column: usize, row: usize) {
     let (x, y) = (EDGE + column * WIDTH, EDGE + row * HEIGHT);
     let style = &run[0];
@@ -95,6 +93,8 @@ fn write_run(out: &mut String, run: &[Cell], column: usize, row: usize) {
         more.push_str(" text-decoration=\"underline\"");
     }
     let escaped = shown.trim_start().replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    // Chromium collapses ordinary spaces, whatever xml:space says on the root.
+    let escaped = escaped.replace(' ', "\u{a0}");
     let _ = writeln!(
         out,
         "<text x=\"{}\" y=\"{}\" textLength=\"{length}\" fill=\"{colour}\"{more}>{escaped}</text>",
@@ -116,8 +116,8 @@ fn the_guide_has_its_pictures() {
         if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
             std::fs::write(&file, &picture).unwrap();
         }
-        let stands = std::fs::read_to_string(&file).unwrap_or_default();
-        assert!(stands == picture, "{file} is stale: KRAFTLENS_REWRITE=1 cargo test --lib the_guide writes it");
+        let written = std::fs::read_to_string(&file).unwrap_or_default();
+        assert!(written == picture, "{file} is stale: KRAFTLENS_REWRITE=1 cargo test --lib the_guide writes it");
         assert!(guide.contains(&format!("(pictures/{name}.svg)")), "{name}");
     }
     let files = std::fs::read_dir("docs/pictures").unwrap().count();

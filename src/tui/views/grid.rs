@@ -16,7 +16,7 @@ use ratatui::text::Line as Text;
 use ratatui::widgets::{Cell, Row, StatefulWidget as _, Table, TableState};
 
 /// Spaces between columns.
-pub(super) const GAP: usize = 2;
+const GAP: usize = 2;
 /// Columns of the screen before a line: its sign, and the gap after that.
 const SIGN: usize = 3;
 

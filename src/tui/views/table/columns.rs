@@ -125,9 +125,10 @@ impl Columns {
             head.width = head.width.saturating_add(more);
             spare = spare.saturating_sub(more);
         }
-        // The first column names the row, so it keeps its width.
-        if let Some((first, rest)) = heads.split_first_mut().filter(|_| !self.all) {
-            grid::make_room(rest, width.saturating_sub(first.width).saturating_sub(grid::GAP));
+        // A config is useless without its value, so the columns before it give way.
+        let value = heads.iter().position(|head| head.name.starts_with("value")).filter(|_| !self.all);
+        if let Some(heads) = value.and_then(|value| heads.get_mut(..=value)) {
+            grid::make_room(heads, width);
         }
         heads
     }
