@@ -130,7 +130,7 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
     // Validate the arguments before reading the input.
     let asked = match Asked::of(args, *kind) {
         Ok(asked) => asked,
-        Err(wrong) => return wrong.tell(console),
+        Err(wrong) => return wrong.print_error(console),
     };
     // The process is about to exit, and freeing millions of partitions is slow.
     let state = ManuallyDrop::new(common.read(&args.path)?);
@@ -226,7 +226,7 @@ impl Asked {
 
 impl Wrong {
     /// Prints a syntax error with a marker under it.
-    fn tell(self, console: &mut Console<'_>) -> Answer {
+    fn print_error(self, console: &mut Console<'_>) -> Answer {
         let hint = match self {
             Self::Filter(error) => {
                 let (text, marks) = error.pointer();

@@ -196,7 +196,7 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let mut paged = Console { out: &mut pager, err: &mut *console.err, ..*console };
     let answer = match settled {
         Ok(()) if is_before => Err(outcome::usage("--at goes after the command")),
-        Ok(()) => headed(cli, is_for_people(&matches), &mut paged),
+        Ok(()) => headed(cli, is_text(&matches), &mut paged),
         Err(error) => Err(error),
     };
     let ended = pager.end();
@@ -205,7 +205,7 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let is_misplaced = matches!(&answer, Err(Failure::Cannot(error)) if makes_no_sense(error));
     let status = outcome::finish(answer, &name, &common, console);
     if is_misplaced {
-        tell_misplaced(&words, console);
+        hint_misplaced(&words, console);
     }
     status
 }
@@ -241,7 +241,7 @@ fn not_run(error: &clap::Error, name: &str, words: &[String], console: &mut Cons
         }
         _ => {
             outcome::refuse(error, name, console.err);
-            tell_misplaced(words, console);
+            hint_misplaced(words, console);
             return outcome::CANNOT;
         }
     };
@@ -258,8 +258,8 @@ fn has_end(matches: &ArgMatches) -> bool {
 }
 
 /// Runs the command. Text output starts with any warning about an incomplete state.
-fn headed(cli: Cli, is_for_people: bool, console: &mut Console<'_>) -> Answer {
-    if !is_for_people {
+fn headed(cli: Cli, is_text: bool, console: &mut Console<'_>) -> Answer {
+    if !is_text {
         return answer(cli.command, cli.path, &cli.common, console);
     }
     let mut out = Headed { out: &mut *console.out, warnings: cli.common.warnings.clone(), begun: false };
@@ -270,7 +270,7 @@ fn headed(cli: Cli, is_for_people: bool, console: &mut Console<'_>) -> Answer {
 }
 
 /// Whether the output is our own text format.
-fn is_for_people(matches: &ArgMatches) -> bool {
+fn is_text(matches: &ArgMatches) -> bool {
     let Some((_, command)) = matches.subcommand() else {
         return true;
     };
@@ -279,7 +279,7 @@ fn is_for_people(matches: &ArgMatches) -> bool {
     !is_compat && format.is_none_or(|format| format == "text")
 }
 
-fn tell_misplaced(words: &[String], console: &mut Console<'_>) {
+fn hint_misplaced(words: &[String], console: &mut Console<'_>) {
     if let Some(hint) = misplaced::hint(&Cli::command(), words) {
         let _ = writeln!(console.err, "hint: {}", Escaped(&hint));
     }

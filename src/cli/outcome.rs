@@ -83,7 +83,7 @@ pub(crate) fn usage(what: impl Into<String>) -> Failure {
 /// `command` is the one that was run, empty for none.
 pub(crate) fn finish(answer: Answer, command: &str, common: &Common, console: &mut Console<'_>) -> u8 {
     let flushed = console.out.flush();
-    tell_notes(common, console.err);
+    print_notes(common, console.err);
     let answer = answer.and_then(|outcome| Ok(flushed.map(|()| outcome)?));
     match answer {
         Ok(outcome) => closing(&outcome, common, console.terminal, console.err),
@@ -129,7 +129,7 @@ pub(crate) fn refuse(error: &clap::Error, command: &str, err: &mut dyn Write) {
 }
 
 /// Prints the pending notes about how the inputs were read.
-pub(crate) fn tell_notes(common: &Common, err: &mut dyn Write) {
+pub(crate) fn print_notes(common: &Common, err: &mut dyn Write) {
     for note in common.unsaid().into_iter().chain(common.warnings.take()) {
         let _ = writeln!(err, "kraftlens: {}", Escaped(&note));
     }
@@ -190,7 +190,7 @@ pub(crate) fn complain(error: &Error, err: &mut dyn Write) {
 }
 
 /// Prints the worst damage. Returns the number of errors, and whether there was any damage.
-pub(crate) fn tell(problems: &Problems, err: &mut dyn Write) -> (u64, bool) {
+pub(crate) fn report_damage(problems: &Problems, err: &mut dyn Write) -> (u64, bool) {
     let first = |severity| {
         let mut kept = problems.kept().iter();
         kept.find(|f| f.severity == severity && f.code.is_damage())
@@ -213,7 +213,7 @@ pub(crate) fn tell(problems: &Problems, err: &mut dyn Write) -> (u64, bool) {
 fn closing(outcome: &Outcome, common: &Common, is_terminal: bool, err: &mut dyn Write) -> u8 {
     let is_read = outcome.is_told && is_terminal && !common.strict;
     let mut nowhere = io::sink();
-    let (errors, any) = tell(&outcome.problems, if is_read { &mut nowhere } else { err });
+    let (errors, any) = report_damage(&outcome.problems, if is_read { &mut nowhere } else { err });
     if common.strict && any {
         let _ = writeln!(err, "kraftlens: --strict: found damaged or unknown data");
         return CANNOT;

@@ -80,7 +80,7 @@ impl Browser {
 
     /// Whether the diagnosis is still running. During time travel only the diagnosis pages wait for it.
     pub(super) fn is_judging(&self) -> bool {
-        self.judging.is_some() && (!self.time.is_shown || self.view().is_some_and(View::is_judgement))
+        self.judging.is_some() && (!self.time.is_shown || self.view().is_some_and(View::shows_diagnosis))
     }
 
     /// Switches to another state, keeping the position in each view.
@@ -391,7 +391,7 @@ impl Browser {
             if view.filter().is_some() {
                 offers.push(Command::Filter);
             }
-            if view.is_judgement() {
+            if view.shows_diagnosis() {
                 offers.push(Command::Events);
             }
             let own = view.offers();
@@ -479,7 +479,7 @@ impl Browser {
             self.world.judged = Some(Arc::clone(&judged));
             let log = Arc::clone(self.world.state.image().log());
             self.looking_back =
-                judged.is_ill().then(|| self.world.work.start(move |watch| judged.looking_back(&log, watch)));
+                judged.has_problems().then(|| self.world.work.start(move |watch| judged.looking_back(&log, watch)));
         }
         if let Some(judged) = answer(&mut self.looking_back) {
             self.world.judged = Some(Arc::new(judged));

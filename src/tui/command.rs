@@ -39,7 +39,7 @@ pub(super) struct Completed {
 
 impl Browser {
     /// Runs a line.
-    pub(super) fn obey(&mut self, line: &str) -> Led {
+    pub(super) fn execute(&mut self, line: &str) -> Led {
         let line = line.trim();
         if let Some(moment) = line.strip_prefix('@') {
             return self.set_out(moment);

@@ -111,7 +111,7 @@ impl Finder {
                 let path = path.strip_prefix("/image").unwrap_or(&path);
                 (escape(path).into_owned(), escape(&tree.note(node).words).into_owned())
             }
-            Found::Object(Object::Record(at)) => told(*at, world),
+            Found::Object(Object::Record(at)) => describe(*at, world),
             Found::Object(Object::About(_)) => Default::default(),
         };
         let lines = self.found.iter().skip(self.list.top()).take(SHOWN).map(line).collect();
@@ -120,7 +120,7 @@ impl Finder {
 }
 
 /// A record as a name and a few words.
-fn told(at: RecordRef, world: &World) -> (String, String) {
+fn describe(at: RecordRef, world: &World) -> (String, String) {
     let names = TopicNames::of(world.state.image());
     let log = world.state.image().log();
     let words = look(log, at, &names, |step| {

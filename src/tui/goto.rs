@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_goes_on_as_far_as_it_is_clear() {
+    fn a_line_overflows_as_far_as_it_is_clear() {
         let found = |names: &[&str]| super::super::Completion {
             from: 3,
             list: names.iter().map(|n| (n.to_string(), n.to_string())).collect(),

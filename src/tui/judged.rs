@@ -20,7 +20,7 @@ pub(super) struct Judged {
     overview: Page,
     diagnosis: Diagnosis,
     /// Whether an earlier healthy state was found.
-    was_well: bool,
+    was_healthy: bool,
 }
 
 impl Judged {
@@ -39,18 +39,18 @@ impl Judged {
         let extras = Extras { warnings: &warnings, lines: 12, ..Extras::default() };
         let overview =
             page(log.path(), &[Copy::Furthest(&report)], &[Kin { copies: vec![0], compared: None }], &extras);
-        Some(Self { lacks_records: !warnings.is_empty(), overview, diagnosis: report.diagnosis, was_well: false })
+        Some(Self { lacks_records: !warnings.is_empty(), overview, diagnosis: report.diagnosis, was_healthy: false })
     }
 
     /// Whether anything is wrong.
-    pub(super) fn is_ill(&self) -> bool {
+    pub(super) fn has_problems(&self) -> bool {
         !self.diagnosis.problems.is_empty()
     }
 
     /// The same, when there was a moment in the log without a problem.
     pub(super) fn looking_back(&self, log: &Log, watch: &Watch) -> Option<Self> {
         last_healthy(&log.up_to(None), watch)?;
-        Some(Self { was_well: true, ..self.clone() })
+        Some(Self { was_healthy: true, ..self.clone() })
     }
 
     /// Whether the rules of `audit` ran.
@@ -86,8 +86,8 @@ impl Judged {
         }
         let mut more = Page::default();
         let words = match self.diagnosis.situation {
-            _ if self.was_well => "Press L to see the last healthy state.",
-            Situation::Stopped { .. } if !self.is_ill() && !self.diagnosis.is_unknown => {
+            _ if self.was_healthy => "Press L to see the last healthy state.",
+            Situation::Stopped { .. } if !self.has_problems() && !self.diagnosis.is_unknown => {
                 "Press L to see the cluster before the shutdown."
             }
             _ => "",

@@ -7,9 +7,11 @@
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
 mod browser;
+mod changes;
 mod command;
 mod copy;
 mod detail;
+mod filtered;
 mod find;
 mod fit;
 mod frame;
@@ -25,13 +27,11 @@ mod pen;
 mod prompt;
 mod rehearsal;
 mod related;
-mod sifted;
 #[cfg(unix)]
 mod signals;
 mod terminal;
 mod theme;
 mod time;
-mod told;
 mod views;
 mod work;
 mod world;

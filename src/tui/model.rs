@@ -199,7 +199,7 @@ impl Model {
                 let is_for_here = matches!(command, Some(Command::Mark | Command::ShellLine));
                 !matches!(self.content, Content::Ready(_))
                     || !self.has_rows() && command.is_some_and(is_about_rows)
-                    || self.is_on_the_way() && is_for_here
+                    || self.is_moving() && is_for_here
             }
             // Wait for the results of the full input, not of a prefix.
             Mode::Filter { .. } => {
@@ -301,7 +301,7 @@ impl Model {
             Action::Worked => None,
         };
         self.settle();
-        if self.early.is_empty() || !self.has_rows() || self.is_on_the_way() || self.finder.is_busy() {
+        if self.early.is_empty() || !self.has_rows() || self.is_moving() || self.finder.is_busy() {
             return effect;
         }
         let early = std::mem::take(&mut self.early).into_iter();
@@ -309,7 +309,7 @@ impl Model {
     }
 
     /// Whether a time move is in progress.
-    fn is_on_the_way(&self) -> bool {
+    fn is_moving(&self) -> bool {
         match &self.content {
             Content::Ready(browser) => browser.time.busy().is_some(),
             Content::Loading(_) => false,

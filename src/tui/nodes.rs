@@ -1,12 +1,12 @@
 //! The table of nodes below a path. They are diagnosed one by one in the background.
 
+use super::filtered::Filtered;
 use super::keys::Command;
 use super::line::LineEditor;
 use super::list::List;
 use super::model::{Content, Effect, Mode, Model};
 use super::pen::Canvas;
 use super::prompt::edit;
-use super::sifted::Sifted;
 use super::theme::Role;
 use super::views::grid::{self, Line};
 use super::work::{Task, Watch, Work, answer};
@@ -48,7 +48,7 @@ pub(super) struct Nodes {
     /// The comparison, which starts once every node has been read.
     verdict: Option<Task<Verdict>>,
     said: Option<Verdict>,
-    lines: Sifted,
+    lines: Filtered,
     options: Options,
 }
 
@@ -60,9 +60,9 @@ impl Nodes {
         let above = above.unwrap_or(Path::new("")).to_owned();
         let row = |folder: &PathBuf| Row { sign: None, cells: vec![name(&above, folder)] };
         let rows = folders.iter().map(row).collect();
-        let lines = Sifted::under(3);
+        let lines = Filtered::under(3);
         let mut nodes = Self { rows, above, read: 0, task: None, verdict: None, said: None, lines, options, folders };
-        nodes.sift();
+        nodes.apply_filter();
         nodes
     }
 
@@ -73,11 +73,11 @@ impl Nodes {
     /// Keeps the nodes that contain a text.
     pub(super) fn set_filter(&mut self, text: &str) {
         text.clone_into(&mut self.lines.filter);
-        self.sift();
+        self.apply_filter();
     }
 
-    fn sift(&mut self) {
-        self.lines.sift(self.rows.iter().map(|row| row.cells.as_slice()));
+    fn apply_filter(&mut self) {
+        self.lines.apply_filter(self.rows.iter().map(|row| row.cells.as_slice()));
     }
 
     pub(super) fn is_busy(&self) -> bool {
@@ -93,7 +93,7 @@ impl Nodes {
                 row.sign = known.sign;
                 row.cells.extend(known.cells);
                 self.read = self.read.saturating_add(1);
-                self.sift();
+                self.apply_filter();
             }
             let next = self.folders.get(self.read).filter(|_| self.task.is_none());
             let Some(folder) = next.cloned() else {

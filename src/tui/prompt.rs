@@ -65,7 +65,7 @@ impl Model {
                     self.mode = Mode::Panes;
                     return None;
                 }
-                match browser.obey(&text) {
+                match browser.execute(&text) {
                     Led::There(said) => {
                         self.message = said;
                         self.mode = Mode::Panes;

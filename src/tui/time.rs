@@ -1,6 +1,6 @@
 //! Time travel: the current position in the log, and moving to another.
 
-use super::told::{Told, steps};
+use super::changes::{ChangedObject, steps};
 use super::work::{Task, Watch, Work, answer};
 use super::world::Loaded;
 use crate::error::{Error, ErrorKind};
@@ -27,7 +27,7 @@ pub(super) fn ago(time: Timestamp, now: Timestamp) -> Option<String> {
 pub(super) type SharedTimeline = Arc<Mutex<Timeline>>;
 
 /// The most changes of one step that are listed.
-const TOLD: usize = 1000;
+const LISTED: usize = 1000;
 
 /// A way to another moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,7 +50,7 @@ pub(super) struct Here {
     pub(super) time: Option<Timestamp>,
     pub(super) leader: Option<NodeId>,
     /// The first changes of the last step.
-    pub(super) told: Arc<Vec<Told>>,
+    pub(super) listed: Arc<Vec<ChangedObject>>,
     /// How many changes that were.
     pub(super) all: usize,
     /// The name of the record there.
@@ -70,10 +70,10 @@ impl Here {
         let provenance = image.provenance();
         let time = batch.map_or(provenance.time, |batch| batch.header().max_timestamp);
         let changes = &stop.effects.changes;
-        let told = steps(&stop.state, changes, TOLD);
+        let listed = steps(&stop.state, changes, LISTED);
         let mut records = batch.into_iter().flat_map(|batch| batch.records());
         // Name the record whose change is shown.
-        let record = told.first().and_then(Told::record).or_else(|| {
+        let record = listed.first().and_then(ChangedObject::record).or_else(|| {
             let here = |record: &Record<'_>| record.offset() == stop.offset;
             records.find_map(|record| Some(record.ok().filter(here)?.reference()))
         });
@@ -82,8 +82,8 @@ impl Here {
             is_end: stop.is_end,
             time: Some(time).filter(|time| time.0 >= 0),
             leader: leader.map(|leader| leader.leader),
-            all: stop.effects.all.max(told.len()),
-            told: Arc::new(told),
+            all: stop.effects.all.max(listed.len()),
+            listed: Arc::new(listed),
             record: record.and_then(|record| schema_name(log, record)),
             is_pending: stop.state.open_transaction().is_some(),
         }
@@ -97,7 +97,7 @@ impl Here {
             is_end: true,
             time: Some(provenance.time),
             leader: None,
-            told: Arc::default(),
+            listed: Arc::default(),
             all: 0,
             record: None,
             is_pending: false,
@@ -396,8 +396,8 @@ fn travel(timeline: &mut Timeline, from: &Here, moves: &[Move], watch: &Watch) -
                 said = said.or(beyond);
                 // For a time, go to the last real change rather than the last record.
                 let is_time = end.contains([':', '-', '+']) || end.contains("day");
-                if is_time && let Some(told) = timeline.step(at.plus(1), Stride::Record, false, watch) {
-                    at = told;
+                if is_time && let Some(listed) = timeline.step(at.plus(1), Stride::Record, false, watch) {
+                    at = listed;
                     said = said.or(Some("the last change before that time; J moves to the next"));
                 }
             }

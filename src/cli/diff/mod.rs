@@ -155,7 +155,7 @@ pub(crate) fn run(args: &DiffArgs, common: &Common, console: &mut Console<'_>) -
     selection.by_name =
         args.paths.len() == 2 && !is_exact && are_of_two_clusters(inputs.0.state.image(), inputs.1.state.image());
     inputs.1.is_foreign = selection.by_name;
-    let counts = tell(args, &inputs, &selection, common, console)?;
+    let counts = print(args, &inputs, &selection, common, console)?;
     let about = clusters(&inputs).or_else(|| backwards(&inputs).map(str::to_owned));
     if let Some(words) = about.filter(|_| args.format != DiffFormat::Text || counts.total() == 0) {
         let _ = writeln!(console.err, "kraftlens: {}", Escaped(&words));
@@ -214,7 +214,7 @@ fn earliest(path: &Path, time: Timestamp, common: &Common) -> Result<Option<Stat
     common.as_of(Some(Moment::Offset(start))).read(path).map(Some)
 }
 
-fn tell(
+fn print(
     args: &DiffArgs,
     inputs: &(Input<'_>, Input<'_>),
     selection: &Selection,

@@ -24,9 +24,9 @@ pub(super) fn run(
     let mut following = Following::open(&args.path, common, Base::Earliest)?;
     let mut form = args.form(common, console);
     form.begin(following.followed.log(), console.out)?;
-    let mut teller = Teller { object, bounds, form: &mut *form, out: &mut *console.out, met: 0 };
-    teller.all(&mut following, None)?;
-    if teller.met == 0 {
+    let mut printer = Printer { object, bounds, form: &mut *form, out: &mut *console.out, met: 0 };
+    printer.all(&mut following, None)?;
+    if printer.met == 0 {
         writeln!(console.err, "kraftlens: no record mentions this object yet")?;
     }
     let until = match bounds.to {
@@ -35,8 +35,8 @@ pub(super) fn run(
     };
     while !following.is_past(until) {
         match following.next()? {
-            Some(News::More { snapshots, .. }) => teller.read(&mut following, Offset(i64::MIN), Some(snapshots))?,
-            Some(News::Other(parted)) => teller.all(&mut following, Some(parted))?,
+            Some(News::More { snapshots, .. }) => printer.read(&mut following, Offset(i64::MIN), Some(snapshots))?,
+            Some(News::Other(parted)) => printer.all(&mut following, Some(parted))?,
             None => break,
         }
     }
@@ -44,7 +44,7 @@ pub(super) fn run(
 }
 
 /// Writes the events of the object.
-struct Teller<'t> {
+struct Printer<'t> {
     object: &'t Query,
     bounds: Bounds,
     form: &'t mut dyn Form,
@@ -53,7 +53,7 @@ struct Teller<'t> {
     met: u64,
 }
 
-impl Teller<'_> {
+impl Printer<'_> {
     /// Reads the whole log. After a truncation, prints only the events from that point on.
     fn all(&mut self, following: &mut Following, parted: Option<Diverged>) -> io::Result<()> {
         if let Some(parted) = parted.as_ref().filter(|parted| parted.is_loss()) {

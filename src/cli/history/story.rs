@@ -49,7 +49,7 @@ pub(super) fn follow(args: &HistoryArgs, bounds: Bounds, common: &Common, consol
     let log = Arc::clone(following.followed.log());
     let mut day = String::new();
     let mut story = following.followed.read(Story::of(&log, bounds, common.reveal));
-    tell(args, &mut story, &mut day, console)?;
+    print(args, &mut story, &mut day, console)?;
     while !following.is_past(until) {
         let Some(news) = following.next()? else { break };
         let log = Arc::clone(following.followed.log());
@@ -62,12 +62,12 @@ pub(super) fn follow(args: &HistoryArgs, bounds: Bounds, common: &Common, consol
             }
         }
         story = following.followed.read(story);
-        tell(args, &mut story, &mut day, console)?;
+        print(args, &mut story, &mut day, console)?;
     }
     Ok(Outcome::of(following.followed.state().problems()))
 }
 
-fn tell(args: &HistoryArgs, story: &mut Story, day: &mut String, console: &mut Console<'_>) -> std::io::Result<()> {
+fn print(args: &HistoryArgs, story: &mut Story, day: &mut String, console: &mut Console<'_>) -> std::io::Result<()> {
     let happened = story.take();
     match args.format {
         Format::Text => {

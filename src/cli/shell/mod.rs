@@ -10,7 +10,7 @@ pub(crate) mod words;
 
 use super::common::{At, Common};
 use super::console::Console;
-use super::outcome::{Answer, Failure, Outcome, tell, tell_notes, usage};
+use super::outcome::{Answer, Failure, Outcome, print_notes, report_damage, usage};
 use crate::source::STDIN;
 use crate::tree::{ShellTree, Tree};
 use clap::Args;
@@ -77,8 +77,8 @@ pub(crate) fn run(args: &ShellArgs, common: &Common, console: &mut Console<'_>) 
     if args.compat {
         let state = kafka::read(path, common)?;
         let tree = ShellTree::new(Tree::new(&state, common.secrets()));
-        tell_notes(common, console.err);
-        tell(state.problems(), console.err);
+        print_notes(common, console.err);
+        report_damage(state.problems(), console.err);
         writeln!(console.out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")?;
         console.out.flush()?;
         return prompted(&mut KafkaShell::new(tree, true), console);
@@ -86,8 +86,8 @@ pub(crate) fn run(args: &ShellArgs, common: &Common, console: &mut Console<'_>) 
     let state = common.read(path)?;
     let mut shell = OurShell::new(path.to_owned(), common, &state);
     if words.is_empty() {
-        tell_notes(common, console.err);
-        tell(state.problems(), console.err);
+        print_notes(common, console.err);
+        report_damage(state.problems(), console.err);
         return prompted(&mut shell, console);
     }
     let after = shell.run(&words, &[], console)?;

@@ -196,7 +196,7 @@ impl<'a> OurShell<'a> {
             Some(Command::Tree(args)) if !args.compat => tree::show(&args, here, console)?,
             command => cli::answer(command, None, &common, console)?.failed,
         };
-        cli::outcome::tell_notes(&common, console.err);
+        cli::outcome::print_notes(&common, console.err);
         Ok(After::of(failed))
     }
 }

@@ -61,7 +61,7 @@ fn happened(browser: &Browser, theme: Theme, pen: &mut Pen<'_>) {
             format!("following · {changes} since offset {}", Thousands(following.since.offset.0.unsigned_abs()));
         pen.write(&format!("{words}  "), theme.style(Role::Good));
     }
-    let Some(first) = here.told.first() else {
+    let Some(first) = here.listed.first() else {
         if browser.time.following.is_some() {
             return;
         }

@@ -19,7 +19,7 @@ fn the_command_line_prints_what_is_seen() {
         let said = model.message.unwrap_or_default();
         assert_eq!(said, format!("kraftlens {command}"), "after {text}");
     }
-    // What has no flag for letters is sifted by the shell.
+    // What has no flag for letters is filtered by the shell.
     let mut model = opened(DYNAMIC, (120, 40));
     keys(&mut model, "7/orders<Enter>$");
     let said = model.message.unwrap();

@@ -81,9 +81,9 @@ fn each_change_is_told_in_words() {
         let here = &browser(&model).time.here;
         let record = here.record.unwrap_or("no record");
         lines.push_str(&format!("{last} {record}"));
-        for told in here.told.iter() {
-            let words = told.words(Secrets::Masked);
-            lines.push_str(&format!("\n  {} {}: {words}", crate::page::mark(told.action).0, told.name));
+        for listed in here.listed.iter() {
+            let words = listed.words(Secrets::Masked);
+            lines.push_str(&format!("\n  {} {}: {words}", crate::page::mark(listed.action).0, listed.name));
         }
         lines.push('\n');
         keys(&mut model, "J");
@@ -235,13 +235,13 @@ fn the_chosen_row_stays_chosen_at_other_moments() {
     }
 }
 
-/// Of a batch the record is named that set what is told of it.
+/// Of a batch the record is named that set what is listed of it.
 #[test]
 fn the_record_is_that_of_the_change_beside_it() {
     let mut model = opened(DYNAMIC, (120, 40));
     keys(&mut model, "KKK");
     let here = &browser(&model).time.here;
-    assert!(here.told[0].name.starts_with("broker "), "{here:?}");
+    assert!(here.listed[0].name.starts_with("broker "), "{here:?}");
     assert_eq!(here.record, Some("BrokerRegistrationChangeRecord"));
 }
 

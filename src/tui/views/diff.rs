@@ -5,12 +5,12 @@ use crate::diff::{Action, Danger, Difference, Risks, Selection, diff};
 use crate::image::{State, Timeline};
 use crate::page::mark;
 use crate::text::{Thousands, escape};
+use crate::tui::changes::{About, ChangedObject, SharedAbout};
 use crate::tui::fit::cut_start;
 use crate::tui::keys::Command;
 use crate::tui::list::List;
 use crate::tui::pen::Canvas;
 use crate::tui::theme::Role;
-use crate::tui::told::{About, SharedAbout, Told};
 use crate::tui::work::{Task, answer};
 use crate::tui::world::World;
 use std::path::PathBuf;
@@ -37,7 +37,7 @@ struct Found {
     before: Option<Arc<State>>,
     /// Escaped.
     title: String,
-    told: Arc<Vec<Told>>,
+    listed: Arc<Vec<ChangedObject>>,
     all: usize,
 }
 
@@ -51,7 +51,7 @@ pub(in crate::tui) struct DiffView {
     filter: String,
     /// The indexes that match the filter, if there is one.
     kept: Option<Vec<usize>>,
-    sifting: Option<Task<Vec<usize>>>,
+    filtering: Option<Task<Vec<usize>>>,
     list: List,
     about: Option<(usize, SharedAbout)>,
 }
@@ -70,7 +70,7 @@ impl DiffView {
             task: None,
             filter: String::new(),
             kept: None,
-            sifting: None,
+            filtering: None,
             list: List::default(),
             about: None,
         };
@@ -89,7 +89,7 @@ impl DiffView {
                 let found = Ok(Found {
                     before: None,
                     title: format!("changed at {}", here.words()),
-                    told: here.told.clone(),
+                    listed: here.listed.clone(),
                     all: here.all,
                 });
                 self.take(found, world);
@@ -129,33 +129,33 @@ impl DiffView {
 
     fn take(&mut self, found: Result<Found, String>, world: &World) {
         self.found = found;
-        self.sift(world);
+        self.apply_filter(world);
     }
 
-    fn all(&self) -> &[Told] {
-        self.found.as_ref().map_or(&[], |found| &found.told)
+    fn all(&self) -> &[ChangedObject] {
+        self.found.as_ref().map_or(&[], |found| &found.listed)
     }
 
     /// Applies the filter in the background.
-    fn sift(&mut self, world: &World) {
-        self.sifting = None;
+    fn apply_filter(&mut self, world: &World) {
+        self.filtering = None;
         self.about = None;
         let wanted = self.filter.to_lowercase();
         let found = self.found.as_ref().ok().filter(|_| !wanted.is_empty());
-        let Some(told) = found.map(|found| found.told.clone()) else {
+        let Some(listed) = found.map(|found| found.listed.clone()) else {
             self.kept = None;
             return;
         };
         let secrets = world.secrets;
-        self.sifting = Some(world.work.start(move |watch| {
-            watch.expect(told.len());
+        self.filtering = Some(world.work.start(move |watch| {
+            watch.expect(listed.len());
             let has = |text: &str| text.to_lowercase().contains(&wanted);
             let mut kept = Vec::new();
-            for (at, told) in told.iter().enumerate() {
+            for (at, listed) in listed.iter().enumerate() {
                 if !watch.go_on(1) {
                     return None;
                 }
-                if has(&told.name) || has(&told.path) || has(&told.words(secrets)) {
+                if has(&listed.name) || has(&listed.path) || has(&listed.words(secrets)) {
                     kept.push(at);
                 }
             }
@@ -171,18 +171,18 @@ impl DiffView {
         self.kept.as_ref().map_or(line, |kept| kept.get(line).copied().unwrap_or(usize::MAX))
     }
 
-    fn told(&self, line: usize) -> Option<&Told> {
+    fn object(&self, line: usize) -> Option<&ChangedObject> {
         self.all().get(self.place(line))
     }
 
     fn enter(&self, world: &World) -> Step {
-        let Some(told) = self.told(self.list.cursor()) else {
+        let Some(listed) = self.object(self.list.cursor()) else {
             return Step::Stay;
         };
-        let node = world.tree().find(&told.path).into_iter().next();
-        match node.filter(|_| !told.path.is_empty()) {
+        let node = world.tree().find(&listed.path).into_iter().next();
+        match node.filter(|_| !listed.path.is_empty()) {
             Some(node) => Step::Visit(world.familiar(node)),
-            None => Step::Say(format!("{} does not exist at this point in time", told.name)),
+            None => Step::Say(format!("{} does not exist at this point in time", listed.name)),
         }
     }
 }
@@ -190,24 +190,24 @@ impl DiffView {
 /// Computes the differences, keeping the first ones. None if canceled.
 fn compare(before: Arc<State>, after: &State, title: String, by_risk: bool, go_on: &dyn Fn() -> bool) -> Option<Found> {
     let risks = Risks::between(&before, after);
-    let mut told = Vec::new();
+    let mut listed = Vec::new();
     let mut all = 0usize;
     let mut each = |difference: Difference| {
         all = all.saturating_add(1);
-        if told.len() < KEPT {
+        if listed.len() < KEPT {
             let risks = risks.of(&difference);
-            told.push(Told::of(difference, risks));
+            listed.push(ChangedObject::of(difference, risks));
         }
         if go_on() { Ok(()) } else { Err(()) }
     };
     diff(&before, after, &Selection::default(), &mut each).ok()?;
     if by_risk {
-        told.sort_by_key(|told| {
-            let worst = told.risks.first().map(|risk| risk.code);
+        listed.sort_by_key(|listed| {
+            let worst = listed.risks.first().map(|risk| risk.code);
             (worst.is_none(), worst)
         });
     }
-    Some(Found { before: Some(before), title, told: Arc::new(told), all })
+    Some(Found { before: Some(before), title, listed: Arc::new(listed), all })
 }
 
 impl View for DiffView {
@@ -237,8 +237,8 @@ impl View for DiffView {
         let mut words = count(found.all);
         if !self.filter.is_empty() {
             words = format!("{} of {words} with {}", count(self.len()), escape(&self.filter));
-        } else if found.all > found.told.len() {
-            words = format!("{words}, the first {}", count(found.told.len()));
+        } else if found.all > found.listed.len() {
+            words = format!("{words}, the first {}", count(found.listed.len()));
         }
         Some(if self.by_risk { format!("{words}, by risk") } else { words })
     }
@@ -264,7 +264,7 @@ impl View for DiffView {
         if let Some(found) = answer(&mut self.task) {
             self.take(found, world);
         }
-        if let Some(kept) = answer(&mut self.sifting) {
+        if let Some(kept) = answer(&mut self.filtering) {
             self.kept = Some(kept);
         }
         self.list.settle(self.len(), height);
@@ -273,11 +273,11 @@ impl View for DiffView {
             return;
         }
         let before = self.found.as_ref().ok().and_then(|found| found.before.clone());
-        self.about = self.told(self.list.cursor()).map(|told| {
+        self.about = self.object(self.list.cursor()).map(|listed| {
             let about = About {
-                path: told.path.clone(),
-                record: told.record(),
-                facts: told.facts(before.as_deref(), &world.state, world.secrets),
+                path: listed.path.clone(),
+                record: listed.record(),
+                facts: listed.facts(before.as_deref(), &world.state, world.secrets),
             };
             (place, Arc::new(about))
         });
@@ -300,16 +300,16 @@ impl View for DiffView {
         }
         for line in 0..canvas.height() {
             let place = self.list.top().saturating_add(line);
-            let Some(told) = self.told(place) else {
+            let Some(listed) = self.object(place) else {
                 break;
             };
-            let role = match told.action {
+            let role = match listed.action {
                 Action::Added => Role::Good,
                 Action::Removed | Action::Recreated => Role::Error,
                 Action::Changed => Role::Changed,
                 Action::Renumbered => Role::Faint,
             };
-            let danger = told.risks.first().map(|risk| risk.code.danger());
+            let danger = listed.risks.first().map(|risk| risk.code.danger());
             let (text, sign) = (canvas.style(Role::Text), canvas.style(role));
             let danger = danger.map(|danger| match danger {
                 Danger::High => ("✗ ", canvas.style(Role::Error)),
@@ -317,15 +317,15 @@ impl View for DiffView {
                 Danger::Low => ("· ", faint),
             });
             let mut pen = canvas.line(line);
-            pen.write(mark(told.action).0, sign);
+            pen.write(mark(listed.action).0, sign);
             pen.skip(1);
             match danger {
                 Some((glyph, style)) => pen.write(glyph, style),
                 None => pen.skip(2),
             }
-            pen.write(&told.name, sign);
+            pen.write(&listed.name, sign);
             pen.skip(2);
-            pen.write(&told.words(world.secrets), text);
+            pen.write(&listed.words(world.secrets), text);
             if place == self.list.cursor() {
                 canvas.choose(line);
             }
@@ -341,8 +341,8 @@ impl View for DiffView {
     }
 
     fn busy(&self) -> Option<usize> {
-        let sifting = self.sifting.as_ref().map(Task::percent);
-        self.task.as_ref().map(Task::percent).or(sifting)
+        let filtering = self.filtering.as_ref().map(Task::percent);
+        self.task.as_ref().map(Task::percent).or(filtering)
     }
 
     fn filter(&self) -> Option<&str> {
@@ -351,7 +351,7 @@ impl View for DiffView {
 
     fn set_filter(&mut self, text: &str, world: &World) {
         self.filter = text.to_owned();
-        self.sift(world);
+        self.apply_filter(world);
     }
 
     fn renew(&mut self, world: &World) {

@@ -7,12 +7,12 @@ use crate::model::Fields;
 use crate::text::escape;
 use crate::tree::Sign;
 use crate::tree::{Node, Tree};
+use crate::tui::changes::{About, SharedAbout};
+use crate::tui::filtered::Filtered;
 use crate::tui::keys::Command;
 use crate::tui::list::List;
 use crate::tui::pen::Canvas;
-use crate::tui::sifted::Sifted;
 use crate::tui::theme::Role;
-use crate::tui::told::{About, SharedAbout};
 use crate::tui::work::{Task, Watch, answer};
 use crate::tui::world::World;
 use std::sync::Arc;
@@ -81,14 +81,14 @@ pub(in crate::tui) trait Answer: std::fmt::Debug + Send + Sync {
 pub(in crate::tui) struct ListingView {
     answer: Arc<dyn Answer>,
     all: Vec<Entry>,
-    lines: Sifted,
+    lines: Filtered,
     task: Option<Task<Vec<Entry>>>,
 }
 
 impl ListingView {
     /// Starts computing the lines.
     pub(in crate::tui) fn open(answer: impl Answer + 'static, world: &World) -> Box<dyn View> {
-        let mut view = Self { answer: Arc::new(answer), all: Vec::new(), lines: Sifted::under(1), task: None };
+        let mut view = Self { answer: Arc::new(answer), all: Vec::new(), lines: Filtered::under(1), task: None };
         view.renew(world);
         Box::new(view)
     }
@@ -97,8 +97,8 @@ impl ListingView {
         self.all.get(self.lines.chosen()?)
     }
 
-    fn sift(&mut self) {
-        self.lines.sift(self.all.iter().map(|entry| entry.cells.as_slice()));
+    fn apply_filter(&mut self) {
+        self.lines.apply_filter(self.all.iter().map(|entry| entry.cells.as_slice()));
     }
 }
 
@@ -140,7 +140,7 @@ impl View for ListingView {
     fn settle(&mut self, _: &World, (_, height): (usize, usize)) {
         if let Some(entries) = answer(&mut self.task) {
             self.all = entries;
-            self.sift();
+            self.apply_filter();
         }
         self.lines.settle(height);
     }
@@ -184,7 +184,7 @@ impl View for ListingView {
 
     fn set_filter(&mut self, text: &str, _: &World) {
         text.clone_into(&mut self.lines.filter);
-        self.sift();
+        self.apply_filter();
     }
 
     fn filter_hint(&self) -> String {

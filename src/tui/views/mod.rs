@@ -25,7 +25,7 @@ use crate::ids::{Offset, Uuid};
 use crate::model::Kind;
 use crate::source::RecordRef;
 use crate::tree::Node;
-use crate::tui::told::SharedAbout;
+use crate::tui::changes::SharedAbout;
 use diff::DiffView;
 use effective::Effective;
 use features::Features;
@@ -234,7 +234,7 @@ pub(super) trait View: std::fmt::Debug {
     }
 
     /// Whether it shows the diagnosis.
-    fn is_judgement(&self) -> bool {
+    fn shows_diagnosis(&self) -> bool {
         false
     }
 

@@ -22,7 +22,7 @@ pub(in crate::tui) struct OutputView {
     left: usize,
     /// Columns of the screen, and whether a line on it continues to the right.
     width: usize,
-    goes_on: bool,
+    overflows: bool,
     filter: String,
 }
 
@@ -37,7 +37,7 @@ impl OutputView {
             top: 0,
             left: 0,
             width: 0,
-            goes_on: false,
+            overflows: false,
             filter: String::new(),
         };
         view.run(world);
@@ -82,9 +82,9 @@ impl View for OutputView {
     }
 
     fn count(&self, _: &World) -> Option<String> {
-        let more = if self.goes_on { " ─ → more" } else { "" };
+        let more = if self.overflows { " ─ → more" } else { "" };
         match self.lines.len() {
-            0 | 1 if !self.goes_on => None,
+            0 | 1 if !self.overflows => None,
             n => Some(format!("{}{more}", counted(n, "line", "lines"))),
         }
     }
@@ -95,7 +95,7 @@ impl View for OutputView {
 
     fn act(&mut self, command: Command, _: &World, height: usize) -> Step {
         match command {
-            Command::Right if self.goes_on => self.left = self.left.saturating_add(self.width / 2),
+            Command::Right if self.overflows => self.left = self.left.saturating_add(self.width / 2),
             Command::Left if self.left > 0 => self.left = self.left.saturating_sub(self.width / 2),
             Command::Back | Command::Left => return Step::Back,
             Command::NextHit | Command::PreviousHit => match self.hit(command == Command::NextHit) {
@@ -124,7 +124,7 @@ impl View for OutputView {
         self.width = width;
         let end = self.left.saturating_add(width);
         let mut shown = self.lines.iter().skip(self.top).take(height);
-        self.goes_on = shown.any(|line| display_width(line) > end);
+        self.overflows = shown.any(|line| display_width(line) > end);
     }
 
     fn draw(&self, _: &World, canvas: &mut Canvas<'_>) {

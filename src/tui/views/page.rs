@@ -135,7 +135,7 @@ impl View for PageView {
         !self.lines.is_empty()
     }
 
-    fn is_judgement(&self) -> bool {
+    fn shows_diagnosis(&self) -> bool {
         true
     }
 

@@ -15,7 +15,7 @@ use crate::tui::pen::Canvas;
 use crate::tui::theme::Role;
 use crate::tui::work::{Task, answer};
 use crate::tui::world::World;
-use reading::{Piece, Row, Sieve, Spot, read, tell};
+use reading::{Piece, RecordFilter, Row, Spot, describe, read};
 use std::collections::VecDeque;
 
 /// The most rows that are held.
@@ -49,7 +49,7 @@ struct Line {
 
 #[derive(Debug)]
 pub(in crate::tui) struct RecordsView {
-    sieve: Sieve,
+    sieve: RecordFilter,
     /// The filter as it was typed.
     filter: String,
     rows: VecDeque<Row>,
@@ -77,7 +77,7 @@ impl RecordsView {
     /// The records around the moment being shown: at the end of the log the last ones.
     pub(super) fn open(world: &World) -> Box<dyn View> {
         let mut view = Self {
-            sieve: Sieve::default(),
+            sieve: RecordFilter::default(),
             filter: String::new(),
             rows: VecDeque::new(),
             above: None,
@@ -166,7 +166,7 @@ impl RecordsView {
         let log = log(world);
         let shown = self.rows.iter().skip(self.list.top()).take(height);
         let lines = shown.map(|row| {
-            let (sign, cells) = tell(&world.state, *row, world.secrets);
+            let (sign, cells) = describe(&world.state, *row, world.secrets);
             let record = row.at.and_then(|at| log.record(at));
             let offset = record.map(|record| record.offset());
             let in_log = log.batch(row.spot.batch).is_some_and(|b| !b.in_checkpoint());

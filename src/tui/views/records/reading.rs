@@ -54,7 +54,7 @@ pub(super) struct Row {
 
 /// Which records are shown.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Sieve {
+pub(super) struct RecordFilter {
     /// Whether NoOp records are among them.
     pub(super) noops: bool,
     /// What their cells must have, in lowercase.
@@ -77,7 +77,7 @@ pub(super) fn read(
     state: &State,
     from: Spot,
     forward: bool,
-    sieve: &Sieve,
+    sieve: &RecordFilter,
     most: usize,
     watch: &Watch,
 ) -> Option<Piece> {
@@ -144,7 +144,7 @@ pub(super) fn read(
     Some(Piece { forward, rows, next })
 }
 
-impl Sieve {
+impl RecordFilter {
     fn takes<'l>(&self, log: &'l Log, names: &TopicNames<'l>, batch: &Batch<'_>, record: &Record<'_>) -> bool {
         // Always show unusual records.
         if !self.noops && batch.is_trusted() && is_noop(batch, record) {
@@ -194,10 +194,10 @@ pub(super) fn cells(step: &Step<'_, '_>, secrets: Secrets) -> [String; 6] {
 }
 
 /// The texts and the sign of a row.
-pub(super) fn tell(state: &State, row: Row, secrets: Secrets) -> (Option<Sign>, Vec<String>) {
+pub(super) fn describe(state: &State, row: Row, secrets: Secrets) -> (Option<Sign>, Vec<String>) {
     let log = state.image().log();
     let names = TopicNames::of(state.image());
-    let told = row.at.and_then(|at| {
+    let listed = row.at.and_then(|at| {
         look(log, at, &names, |step| {
             let is_read = !matches!(step.content, Content::Data(Err(_)) | Content::Control(Err(_)));
             let sign = match step.batch.is_trusted() && is_read {
@@ -208,7 +208,7 @@ pub(super) fn tell(state: &State, row: Row, secrets: Secrets) -> (Option<Sign>, 
             (sign, cells(step, secrets).to_vec())
         })
     });
-    told.unwrap_or_else(|| {
+    listed.unwrap_or_else(|| {
         let batch = log.batch(row.spot.batch);
         let fault = batch.and_then(|batch| batch.records().nth(row.spot.nth)?.err());
         let why = fault.map_or_else(String::new, |fault| fault.to_string());

@@ -10,7 +10,7 @@ use crate::tree::Secrets;
 use std::sync::Arc;
 
 #[derive(Clone, Debug)]
-pub(super) struct Told {
+pub(super) struct ChangedObject {
     pub(super) action: Action,
     /// `partition orders-3`, escaped.
     pub(super) name: String,
@@ -24,19 +24,19 @@ pub(super) struct Told {
 }
 
 /// The first `most` changes made by the records of a step.
-pub(super) fn steps(state: &State, changes: &[(RecordRef, Change)], most: usize) -> Vec<Told> {
+pub(super) fn steps(state: &State, changes: &[(RecordRef, Change)], most: usize) -> Vec<ChangedObject> {
     let mut all = Vec::new();
     for (_, change) in changes {
         if all.len() >= most {
             break;
         }
-        differences_by(change, state, &mut |difference| all.push(Told::of(difference, Vec::new())));
+        differences_by(change, state, &mut |difference| all.push(ChangedObject::of(difference, Vec::new())));
     }
     all.truncate(most);
     all
 }
 
-impl Told {
+impl ChangedObject {
     pub(super) fn of(difference: Difference, risks: Vec<Risk>) -> Self {
         Self {
             action: difference.action,
@@ -54,13 +54,13 @@ impl Told {
         // The name is already in front.
         let all = || self.fields.iter().filter(|field| !field.is_nothing() && field.name != "name");
         let is_acl = self.path.starts_with("/image/acls/");
-        let told: Vec<&FieldChange> = match (self.action, all().any(|field| !field.volatile)) {
+        let listed: Vec<&FieldChange> = match (self.action, all().any(|field| !field.volatile)) {
             // An ACL's id does not say what was removed.
             (Action::Removed, _) if !is_acl => Vec::new(),
             (_, true) => all().filter(|field| !field.volatile).collect(),
             (_, false) => all().collect(),
         };
-        let rows = field_rows(Some(&self.id), told, secrets == Secrets::Revealed);
+        let rows = field_rows(Some(&self.id), listed, secrets == Secrets::Revealed);
         let fields: Vec<String> = rows.iter().map(|row| format!("{} {}", row.label, row.words)).collect();
         match fields.is_empty() {
             true => action_words(self.action).to_owned(),

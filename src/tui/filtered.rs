@@ -3,7 +3,7 @@
 use super::list::List;
 
 #[derive(Debug)]
-pub(super) struct Sifted {
+pub(super) struct Filtered {
     /// What is looked for.
     pub(super) filter: String,
     /// The indexes of the matching lines.
@@ -11,14 +11,14 @@ pub(super) struct Sifted {
     pub(super) list: List,
 }
 
-impl Sifted {
+impl Filtered {
     /// Nothing yet, below some lines that always stay.
     pub(super) fn under(heads: usize) -> Self {
         Self { filter: String::new(), shown: Vec::new(), list: List::under(heads) }
     }
 
     /// Applies the filter, keeping the selection if it still matches.
-    pub(super) fn sift<'c>(&mut self, all: impl Iterator<Item = &'c [String]>) {
+    pub(super) fn apply_filter<'c>(&mut self, all: impl Iterator<Item = &'c [String]>) {
         let before = self.chosen();
         let wanted = self.filter.to_lowercase();
         let has = |cells: &[String]| cells.iter().any(|cell| cell.to_lowercase().contains(&wanted));
