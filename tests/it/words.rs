@@ -4,7 +4,7 @@ use crate::support::project;
 use regex::Regex;
 use std::path::{Path, PathBuf};
 
-/// Words that are not ours, and what stands for them.
+/// Words to avoid, and what to write instead.
 const RULED_OUT: &[(&str, &str)] = &[
     (r"findings?", "problem"),
     (r"folders?", "directory"),
@@ -18,7 +18,13 @@ const RULED_OUT: &[(&str, &str)] = &[
     (r"vouch(es)?", "prove"),
     (r"go(es)? by", "use"),
     (r"taken for", "treated as"),
-    (r"stands? for", "mean, be"),
+    (r"stands?", "mean, be"),
+    (r"h(olds?|eld) against", "compare with"),
+    (r"(goes|went) on", "continues"),
+    (r"leaderless", "offline"),
+    (r"lies", "is"),
+    (r"in reach", "available"),
+    (r"finalised", "finalized"),
     (r"mark rule", "patched Kafka"),
 ];
 
@@ -78,6 +84,18 @@ fn sentences_are_plain_and_written_down() {
             if let Some((_, ours)) = rule {
                 wrong.push(format!("{name}: {sentence}\n  better: {ours}"));
             }
+        }
+    }
+    // Help texts and the descriptions of problem codes come from doc comments.
+    let help = kraftlens::cli::help_pages().into_iter().map(|(_, page)| page);
+    let codes = kraftlens::problem::Code::ALL.iter().map(|code| code.meaning().to_string());
+    let mut seen = std::collections::BTreeSet::new();
+    page.push_str("\n# help and problem codes\n");
+    for text in help.chain(codes) {
+        for line in text.lines().map(str::trim).filter(|line| is_sentence(line) && seen.insert((*line).to_owned())) {
+            page.push_str(&format!("{line}\n"));
+            let broken = rules.iter().filter(|(ruled_out, _)| ruled_out.is_match(line));
+            wrong.extend(broken.map(|(_, ours)| format!("help: {line}\n  better: {ours}")));
         }
     }
     std::fs::write(project().join("tests/words.txt"), &page).unwrap();

@@ -73,7 +73,7 @@ fn an_object_leads_to_its_bytes_its_record_and_its_history() {
     session.press("b").see("Kw2VS5wuTUquOQK7Rq2PBQ");
     // The list is there, and not only the record that is looked for.
     session.press("<Enter>").see("━ records").see("offset 221").see("weird_name-1.2-0");
-    session.press("H").see("━ history: 9").see("leader 2 -> none");
+    session.press("H").see("━ history: 9").see("(offset 221)").see("2 -> none");
     session.press("<Esc>").see("━ records");
     session.press(":offset 163").see("partition change");
     session.press("<Enter>").see("offset 163").press("q");

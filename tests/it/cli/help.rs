@@ -11,9 +11,7 @@ use std::fmt::Write as _;
 #[test]
 fn the_reference_is_what_the_commands_say() {
     let mut page = String::from(
-        "# The command line\n\nMade from the help texts of the program by a test; \
-         `KRAFTLENS_REWRITE=1 cargo test --test it help` writes it again.\nThe JSON forms are described in \
-         [json.md](json.md).\n",
+        "# Command reference\n\nEvery command and option, generated from `--help`. For JSON see [json.md](json.md).\n",
     );
     for (words, help) in kraftlens::cli::help_pages() {
         let lines: Vec<&str> = help.lines().map(str::trim_end).collect();
@@ -26,10 +24,9 @@ fn the_reference_is_what_the_commands_say() {
 #[test]
 fn the_rules_are_what_the_audit_has() {
     let mut page = String::from(
-        "# The rules of `audit`\n\nMade from the rules themselves by a test; \
-         `KRAFTLENS_REWRITE=1 cargo test --test it help` writes it again.\n\nA rule gives one problem at most: it \
-         counts the objects that break it and names the first. `--rule` and `--ignore` take the ids.\n\n\
-         | id | weight | finds |\n|---|---|---|\n",
+        "# Problem codes\n\nWhat does this code mean, and what should I do? Generated from the rules; \
+         `kraftlens explain CODE` prints the same.\n`audit --rule` and `--ignore` take these codes.\n\n\
+         | code | severity | finds |\n|---|---|---|\n",
     );
     for rule in RULES {
         let (id, severity, title) = (rule.code.id, rule.code.severity, rule.title);
@@ -44,8 +41,8 @@ fn the_rules_are_what_the_audit_has() {
         );
     }
     page.push_str(
-        "\n## What reading finds\n\n`audit` tells these too: damage, and records that are not understood or \
-         cannot apply.\n\n| id | weight | what |\n|---|---|---|\n",
+        "\n## Problems in the files\n\n`audit` also reports damage, and records that are unknown or cannot be \
+         applied.\n\n| code | severity | meaning |\n|---|---|---|\n",
     );
     for code in Code::ALL {
         let _ = writeln!(page, "| `{code}` | {} | {} |", code.severity(), code.meaning());
@@ -57,8 +54,8 @@ fn the_rules_are_what_the_audit_has() {
 #[test]
 fn the_fields_are_those_of_the_model() {
     let mut page = String::from(
-        "# Objects and their fields\n\nMade from the object model by a test; \
-         `KRAFTLENS_REWRITE=1 cargo test --test it help` writes it again.\n\nThe names are the same in `list`, `cat`, \
+        "# Objects and their fields\n\nWhich fields can I filter, sort and print? \
+         Generated from the object model.\n\nThe names are the same in `list`, `cat`, \
          `tree`, `diff`, `history`, JSON and the browser. Any value may be null. Fields with a star are printed as text \
          without `--columns`.\n",
     );

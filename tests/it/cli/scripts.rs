@@ -1,4 +1,4 @@
-//! The worked examples of `docs/scripts.md` do what the page says.
+//! The examples in the README and in `docs/scripts.md` show real output.
 
 use super::kraftlens;
 use crate::support::project;
@@ -25,10 +25,19 @@ fn words(line: &str) -> Vec<String> {
     words
 }
 
-/// KRAFTLENS_REWRITE=1 writes the answers again; read them line by line.
 #[test]
-fn every_example_answers_as_the_page_says() {
-    let path = project().join("docs/scripts.md");
+fn the_readme_shows_real_output() {
+    check("README.md", ("node1", "tests/cases/RF-01-cluster-that-was-stopped/one-broker-down"), 3);
+}
+
+#[test]
+fn the_script_examples_show_real_output() {
+    check("docs/scripts.md", ("samples/", "sample-snapshots/"), 19);
+}
+
+/// Runs every example of a page, which abbreviates the path `full` as `short`. KRAFTLENS_REWRITE=1 updates the output.
+fn check(name: &str, (short, full): (&str, &str), least: usize) {
+    let path = project().join(name);
     let page = std::fs::read_to_string(&path).unwrap();
     let mut made = String::new();
     let mut examples = 0;
@@ -40,17 +49,11 @@ fn every_example_answers_as_the_page_says() {
             continue;
         }
         let command = lines.next().unwrap();
-        let mut args = words(command.strip_prefix("$ kraftlens ").unwrap());
-        // The page spares its readers the name of the directory.
-        for arg in &mut args {
-            if let Some(sample) = arg.strip_prefix("samples/") {
-                *arg = format!("sample-snapshots/{sample}");
-            }
-        }
+        let args = words(&command.strip_prefix("$ kraftlens ").unwrap().replace(short, full));
         let ran = kraftlens(&args);
         assert_eq!(ran.err, "", "{command}");
         assert!(!ran.out.is_empty(), "{command} finds nothing");
-        let out = ran.out.replace("sample-snapshots/", "samples/");
+        let out = ran.out.replace(full, short);
         made.push_str(&format!("{command}\n{out}"));
         // A no is an answer, and the page shows its status.
         if ran.status != 0 {
@@ -60,10 +63,10 @@ fn every_example_answers_as_the_page_says() {
         let _ = lines.by_ref().find(|line| *line == "```").unwrap();
         made.push_str("```\n");
     }
-    assert!(examples >= 19, "{examples} examples");
+    assert!(examples >= least, "{examples} examples");
     if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
         std::fs::write(&path, &made).unwrap();
         return;
     }
-    assert!(made == page, "docs/scripts.md is stale: KRAFTLENS_REWRITE=1 writes it again\n{made}");
+    assert!(made == page, "{name} is stale: KRAFTLENS_REWRITE=1 writes it again\n{made}");
 }
