@@ -44,7 +44,7 @@ fn tell_of_cut_input() {
         crate::tui::end_frames();
         crate::tui::give_back();
     }
-    tell(CUT);
+    write_stderr(CUT);
     signal_hook::low_level::exit(i32::from(super::outcome::CANNOT));
 }
 
@@ -70,14 +70,14 @@ fn hold_others() {
 #[cfg(all(unix, feature = "tui"))]
 fn give_screen_back() {
     if crate::tui::give_back() {
-        tell(ABORTED);
+        write_stderr(ABORTED);
     }
     let _ = signal_hook::low_level::emulate_default_handler(signal_hook::consts::SIGABRT);
 }
 
 #[cfg(unix)]
 #[expect(unsafe_code, reason = "stderr without its lock is a bare descriptor")]
-fn tell(words: &[u8]) {
+fn write_stderr(words: &[u8]) {
     use std::io::Write as _;
     use std::mem::ManuallyDrop;
     use std::os::fd::FromRawFd as _;

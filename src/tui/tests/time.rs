@@ -235,7 +235,7 @@ fn the_chosen_row_stays_chosen_at_other_moments() {
     }
 }
 
-/// Of a batch the record is named that set what is listed of it.
+/// For a batch, the time bar names the record whose change it shows.
 #[test]
 fn the_record_is_that_of_the_change_beside_it() {
     let mut model = opened(DYNAMIC, (120, 40));
