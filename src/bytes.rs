@@ -98,11 +98,13 @@ impl<'a> Cursor<'a> {
     }
 
     /// A cursor at a byte of a slice; at the end when the slice is shorter.
+    #[inline]
     pub fn at(bytes: &'a [u8], at: usize) -> Self {
         Self { bytes, rest: bytes.get(at..).unwrap_or_default() }
     }
 
     /// The byte it stands at, counted from the start of the slice.
+    #[inline]
     pub fn position(&self) -> usize {
         self.bytes.len().saturating_sub(self.rest.len())
     }
@@ -118,6 +120,7 @@ impl<'a> Cursor<'a> {
     }
 
     /// The bytes between a byte passed earlier and here.
+    #[inline]
     pub fn since(&self, start: usize) -> &'a [u8] {
         self.bytes.get(start..self.position()).unwrap_or_default()
     }
@@ -138,10 +141,12 @@ impl<'a> Cursor<'a> {
     }
 
     /// A fault at the byte it stands at.
+    #[inline]
     pub fn fault(&self, what: Fault) -> Malformed {
         Malformed { at: self.position(), what }
     }
 
+    #[inline]
     fn short(&self, wanted: u64) -> Malformed {
         self.fault(Fault::Short { wanted, left: self.left() as u64 })
     }
@@ -243,26 +248,26 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When it has no end within 5 bytes or within the slice.
     // Kafka: ByteBufferAccessor drops the bits of the fifth byte above the low four; so do we.
-    #[inline]
+    #[inline(always)]
     pub fn uvarint(&mut self) -> Read<u32> {
-        // Nearly all are of one byte or two.
+        // Nearly all take one byte. The others get a copy of the cursor, so that this one can stay in registers.
         let (number, rest) = match self.rest {
             [low @ ..0x80, rest @ ..] => (u32::from(*low), rest),
-            [low, high @ ..0x80, rest @ ..] => (u32::from(low & 0x7f) | u32::from(*high).wrapping_shl(7), rest),
-            _ => return self.long_uvarint(),
+            _ => Self { bytes: self.bytes, rest: self.rest }.long_uvarint()?,
         };
         self.rest = rest;
         Ok(number)
     }
 
-    fn long_uvarint(&mut self) -> Read<u32> {
+    #[cold]
+    fn long_uvarint(mut self) -> Read<(u32, &'a [u8])> {
         let start = self.position();
         let mut value = 0u32;
         for shift in [0, 7, 14, 21, 28] {
             let byte = self.u8()?;
             value |= u32::from(byte & 0x7f).wrapping_shl(shift);
             if byte & 0x80 == 0 {
-                return Ok(value);
+                return Ok((value, self.rest));
             }
         }
         Err(Malformed { at: start, what: Fault::LongVarint })
@@ -326,7 +331,14 @@ pub fn put_varlong(out: &mut Vec<u8>, value: i64) {
 
 /// CRC-32C (Castagnoli) of some bytes.
 pub fn crc32c(bytes: &[u8]) -> u32 {
-    crc32c::crc32c(bytes)
+    /// A batch of a snapshot has up to 8 MiB. Its parts are checked side by side, which also maps their pages.
+    const PART: usize = 4 << 20;
+    if bytes.len() <= PART {
+        return crc32c::crc32c(bytes);
+    }
+    let (first, second) = bytes.split_at(bytes.len() / 2);
+    let (one, other) = rayon::join(|| crc32c(first), || crc32c(second));
+    crc32c::crc32c_combine(one, other, second.len())
 }
 
 /// CRC-32C of bytes that follow others, of which it was `before`.
@@ -337,6 +349,12 @@ pub fn crc32c_append(before: u32, bytes: &[u8]) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_checksum_in_parts_is_that_of_the_whole() {
+        let bytes = b"thirteen byte".repeat(700_001);
+        assert_eq!(crc32c(&bytes), crc32c::crc32c(&bytes));
+    }
 
     #[test]
     fn varints_of_both_kinds() {

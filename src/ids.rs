@@ -56,8 +56,16 @@ impl Offset {
 
 /// A 16-byte id as Kafka's `org.apache.kafka.common.Uuid`: most significant byte first. Its own order is
 /// that of the bytes; Kafka's is [`Uuid::java_cmp`].
-#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Uuid(pub [u8; 16]);
+
+// As one number: an array is hashed with its length, which takes twice as long.
+impl std::hash::Hash for Uuid {
+    #[inline]
+    fn hash<H: std::hash::Hasher>(&self, state: &mut H) {
+        state.write_u128(u128::from_le_bytes(self.0));
+    }
+}
 
 impl Uuid {
     /// `DirectoryId.MIGRATING`, also `Uuid.ZERO_UUID`: no id at all.
@@ -75,15 +83,27 @@ impl Uuid {
 
     /// The 22 characters of base64url that Kafka prints, written to a buffer.
     pub fn encode(self, text: &mut [u8; 22]) -> &str {
-        const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-        let digit = |bits: u32| DIGITS.get((bits & 63) as usize).copied().unwrap_or_default();
-        for (&[a, b, c], text) in self.0.as_chunks().0.iter().zip(text.as_chunks_mut().0) {
-            let bits = u32::from_be_bytes([0, a, b, c]);
-            *text = [digit(bits >> 18), digit(bits >> 12), digit(bits >> 6), digit(bits)];
-        }
-        let last = u32::from(self.0[15]);
-        (text[20], text[21]) = (digit(last >> 2), digit(last << 4));
+        self.write(text);
         std::str::from_utf8(text).unwrap_or_default()
+    }
+
+    /// The same as bytes.
+    #[inline]
+    pub fn write(self, text: &mut [u8; 22]) {
+        /// Two characters for each value of twelve bits.
+        static PAIRS: [[u8; 2]; 4096] = {
+            let digits = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+            let (mut pairs, mut n) = ([[0; 2]; 4096], 0);
+            while n < pairs.len() {
+                pairs[n] = [digits[n / 64], digits[n % 64]];
+                n += 1;
+            }
+            pairs
+        };
+        let bits = u128::from_be_bytes(self.0);
+        for (n, pair) in text.as_chunks_mut().0.iter_mut().enumerate() {
+            *pair = PAIRS[(bits << (12 * n) >> 116) as usize];
+        }
     }
 
     /// Whether it is one of those that stand for no directory.

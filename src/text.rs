@@ -22,7 +22,7 @@ mod when;
 mod width;
 
 pub use amount::{ByteSize, Span, Thousands, counted, in_unit, listed};
-pub use append::Append;
+pub use append::{Append, small_number};
 pub use double::JavaDouble;
 pub use encoded::{Base64, Hex};
 pub use escape::{Escaped, escape};

@@ -16,11 +16,13 @@ pub struct Among<'a> {
 
 impl<'a> Among<'a> {
     /// Of a list.
+    #[inline(always)]
     pub fn of(list: Array<'a, i32>) -> Self {
         Self { list, long: (list.len() > SHORT).then(|| list.iter().collect()) }
     }
 
     /// Whether an id stands in it.
+    #[inline(always)]
     pub fn has(&self, id: i32) -> bool {
         match &self.long {
             Some(long) => long.contains(&id),
@@ -29,8 +31,9 @@ impl<'a> Among<'a> {
     }
 
     /// Whether all ids of another list stand in it.
+    #[inline(always)]
     pub fn has_all(&self, others: Array<'_, i32>) -> bool {
-        others == self.list || others.iter().all(|id| self.has(id))
+        others.iter().all(|id| self.has(id))
     }
 }
 

@@ -2,35 +2,8 @@
 
 use super::by_id::ById;
 use crate::ids::Uuid;
-use crate::image::{Image, METADATA_VERSION};
+use crate::image::{Image, METADATA_VERSION, Standing};
 use std::collections::{BTreeSet, HashMap};
-
-/// Whether a broker takes part.
-// Kafka: BrokerRegistrationState.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Standing {
-    /// Neither fenced nor in controlled shutdown: it may lead.
-    Active,
-    /// It goes down in an orderly way.
-    ShuttingDown,
-    /// It is fenced: it takes no part.
-    Fenced,
-    /// There is no such broker.
-    #[default]
-    Unregistered,
-}
-
-impl Standing {
-    /// Its words: "fenced".
-    pub fn words(self) -> &'static str {
-        match self {
-            Self::Active => "active",
-            Self::ShuttingDown => "in controlled shutdown",
-            Self::Fenced => "fenced",
-            Self::Unregistered => "not registered",
-        }
-    }
-}
 
 /// What the metadata says of the directory that a replica is in.
 // Kafka: DirectoryId, and BrokerRegistration.hasOnlineDir.
@@ -86,11 +59,7 @@ impl Brokers {
             let level = features.find(|f| f.name.bytes() == METADATA_VERSION.as_bytes());
             let directories: Vec<Uuid> = view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect());
             all.owners.extend(directories.iter().map(|id| (*id, broker.id)));
-            let standing = match (broker.fenced, broker.in_controlled_shutdown) {
-                (true, _) => Standing::Fenced,
-                (false, true) => Standing::ShuttingDown,
-                (false, false) => Standing::Active,
-            };
+            let standing = broker.standing();
             let level = level.map_or(0, |f| f.max_supported_version);
             *all.by_id.entry(broker.id) = Member { standing, directories, level, shares_address: false };
         }
@@ -133,6 +102,7 @@ impl Brokers {
     }
 
     /// What is to be said of the directory of a replica.
+    #[inline]
     pub fn directory(&self, broker: i32, id: Uuid) -> Directory {
         match id {
             Uuid::ZERO => return Directory::Migrating,

@@ -20,9 +20,10 @@ mod past;
 mod reported;
 mod rules;
 
+pub use crate::image::Standing;
 pub use acls::{Acl, Acls};
 pub use baseline::{Baseline, NotABaseline};
-pub use brokers::{Brokers, Directory, Standing};
+pub use brokers::{Brokers, Directory};
 #[cfg(feature = "cli")]
 pub(crate) use commands::server_of as bootstrap_server;
 pub use context::{Context, Parameters};

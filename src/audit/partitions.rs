@@ -48,6 +48,7 @@ pub enum Lacks {
 
 impl<'a> Case<'a> {
     /// A partition of a topic whose own min.insync.replicas is known.
+    #[inline(always)]
     pub(super) fn of(
         context: &'a Context<'a>,
         topic: &'a Arc<Topic>,
@@ -66,6 +67,7 @@ impl<'a> Case<'a> {
     }
 
     /// Why replicas are missing, or the leader is.
+    #[inline]
     pub fn lacks(&self) -> Lacks {
         if !self.partition.is_offline() && !self.partition.is_under_replicated() {
             return Lacks::Nothing;
@@ -120,6 +122,7 @@ impl<'a> Case<'a> {
     }
 
     /// The brokers of replicas of whose directory something is true, but for known ones.
+    #[inline]
     pub fn replicas_where(&self, is: fn(Directory) -> bool) -> impl Iterator<Item = i32> {
         let odd = self.odd_directories.get_or_init(|| {
             let replicas = self.view.replicas.iter().zip(self.view.directories.iter());
@@ -305,6 +308,7 @@ fn pass_some<'a>(context: &Context<'a>, wanted: &[&'static Rule], topics: &[&'a 
     let mut offline = Vec::new();
     for &topic in topics {
         let of_topic = context.min_isr.of_topic(topic);
+        context.image().records().prefetch_partitions(topic);
         for partition in topic.partitions() {
             let case = Case::of(context, topic, partition, of_topic);
             placed.count(topic, &case.view);

@@ -81,8 +81,8 @@ pub(crate) fn run(args: &InfoArgs, common: &Common, console: &mut Console<'_>) -
     let mut left = ASKED;
     let mut take = |path: &Path, log: Result<Arc<Log>>| match log {
         Ok(log) => {
-            let cost = Effort::cost(&log).max(LEAST);
-            let is_ruled = copies.is_empty() || cost <= left;
+            let cost = Effort::cost(&log).clamp(LEAST, Effort::MOST);
+            let is_ruled = cost <= left;
             left = left.saturating_sub(cost);
             let (report, state) = read(log, path, common, &mut outcome, is_ruled);
             let all = states.take().filter(|all: &Vec<State>| report.audited && all.len() < COMPARED);
@@ -120,9 +120,12 @@ pub(crate) fn run(args: &InfoArgs, common: &Common, console: &mut Console<'_>) -
     }
     outcome.is_told = args.format == InfoFormat::Text;
     let paths: Vec<String> = copies.iter().map(|copy| copy.subject.path.clone()).collect();
+    // The process ends after the answer, and freeing millions of partitions takes a while.
+    let states = std::mem::ManuallyDrop::new(states);
     let comparison = states
+        .as_ref()
         .filter(|states| states.len() > 1)
-        .map(|states| Comparison::of(&paths, &states, &common.options(), common.reveal, is_partial));
+        .map(|states| Comparison::of(&paths, states, &common.options(), common.reveal, is_partial));
     let all = comparison.as_ref().map_or_else(|| Kin::by_id(&copies), Kin::of);
     let all = overview::complete(all, copies.len());
     let problems = |copies: &[Report]| -> Vec<Severity> {
@@ -195,8 +198,7 @@ fn has_partitions(log_dir: &Path) -> bool {
 fn read(log: Arc<Log>, path: &Path, common: &Common, outcome: &mut Outcome, is_ruled: bool) -> (Report, State) {
     let mut parameters = Parameters::default();
     parameters.given.earlier = common.at.is_some();
-    let audited = is_ruled && Effort::First.takes(&log);
-    let audit = audited.then(|| look(&log, &parameters, Effort::First, &())).flatten();
+    let audit = is_ruled.then(|| look(&log, &parameters, Effort::First, &())).flatten();
     let audit = audit.unwrap_or_else(|| Audit::unruled(State::read(log)));
     outcome.problems.extend(audit.shown().problems().clone());
     common.warnings.add(audit.shown());

@@ -5,7 +5,7 @@ use super::json::VERSION;
 use super::list::ListFormat;
 use super::pieces::{LONG, in_order, room_for};
 use crate::model::{Field, Form, Line, Sink, Type};
-use crate::text::display_width;
+use crate::text::{Append as _, display_width};
 use rayon::prelude::*;
 use std::io;
 use std::ops::Range;
@@ -49,20 +49,28 @@ pub(crate) struct Page<'s> {
 
 impl Page<'_> {
     /// Adds a cell; the last one of a row ends it.
+    #[inline(always)]
     pub(crate) fn cell(&mut self, write: impl FnOnce(&mut dyn Sink)) {
         let Sheet { format, columns, reveal, .. } = *self.sheet;
         let Some(Column(name, kind)) = columns.get(self.column) else {
             return;
         };
         let (is_first, is_last) = (self.column == 0, self.column.saturating_add(1) == columns.len());
+        let form = match format {
+            ListFormat::Text => Form::Cell,
+            ListFormat::Csv => Form::Plain,
+            ListFormat::Json | ListFormat::Jsonl => {
+                self.text.add(if is_first { "{\"" } else { ",\"" }).add(name).add("\":");
+                Form::Json
+            }
+        };
+        let from = self.text.len();
+        write(&mut Line::new(&mut self.text, form, reveal));
         match format {
-            ListFormat::Text => write(&mut Line::new(&mut self.text, Form::Cell, reveal)),
             ListFormat::Csv => {
-                let from = self.text.len();
-                write(&mut Line::new(&mut self.text, Form::Plain, reveal));
                 let is_empty = from == self.text.len();
                 if !is_empty && !matches!(kind, Type::Number | Type::Real | Type::Size | Type::Time | Type::Bool) {
-                    guard(&mut self.text, from);
+                    guard(&mut self.text, from, *kind);
                 }
                 if is_first && is_last && is_empty {
                     // An empty line would be no row.
@@ -70,17 +78,9 @@ impl Page<'_> {
                 }
                 self.text.push(if is_last { '\n' } else { ',' });
             }
-            ListFormat::Json | ListFormat::Jsonl => {
-                self.text.push_str(if is_first { "{\"" } else { ",\"" });
-                self.text.push_str(name);
-                self.text.push_str("\":");
-                write(&mut Line::new(&mut self.text, Form::Json, reveal));
-                self.text.push_str(match (is_last, format) {
-                    (false, _) => "",
-                    (true, ListFormat::Json) => "},\n",
-                    (true, _) => "}\n",
-                });
-            }
+            ListFormat::Json if is_last => self.text.push_str("},\n"),
+            ListFormat::Jsonl if is_last => self.text.push_str("}\n"),
+            ListFormat::Text | ListFormat::Json | ListFormat::Jsonl => {}
         }
         self.end_cell();
     }
@@ -94,6 +94,7 @@ impl Page<'_> {
         self.end_cell();
     }
 
+    #[inline(always)]
     fn end_cell(&mut self) {
         self.ends.push(self.text.len());
         self.column = self.column.saturating_add(1);
@@ -109,13 +110,13 @@ impl Page<'_> {
 }
 
 /// Makes text that begins somewhere a cell of its own, and no formula. Line ends are escaped before.
-fn guard(text: &mut String, from: usize) {
+fn guard(text: &mut String, from: usize, kind: Type) {
     let cell = text.get(from..).unwrap_or_default();
     // What a spreadsheet would take for a formula becomes text by an apostrophe before it. Text that begins with an
     // apostrophe gets one too, so that taking one away always gives the text.
     let formula = cell.starts_with(['=', '+', '-', '@', '\'']) && cell.parse::<f64>().is_err();
-    let quoted = memchr::memchr2(b'"', b',', cell.as_bytes()).is_some();
-    let marks = quoted && cell.contains('"');
+    let quoted = cell.bytes().any(|byte| matches!(byte, b'"' | b','));
+    let marks = quoted && !matches!(kind, Type::Numbers | Type::Ids) && cell.contains('"');
     if marks {
         let doubled = cell.replace('"', "\"\"");
         text.truncate(from);

@@ -200,6 +200,7 @@ impl<'a> Text<'a> {
     /// What is below a topic. To make nodes of millions of partitions would take longer than to write them.
     fn topic(&self, by: TopicsBy, topic: &'a Topic, depth: usize, out: &mut String) {
         let fields = shown(Kind::Partition);
+        self.tree.state().image().records().prefetch_partitions(topic);
         let mut object = None;
         for partition in partitions(topic) {
             let object = object.get_or_insert_with(|| {

@@ -38,7 +38,43 @@ pub struct Broker {
     cordoned: RecordRef,
 }
 
+/// Whether a broker takes part.
+// Kafka: BrokerRegistrationState.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Standing {
+    /// Neither fenced nor in controlled shutdown: it may lead.
+    Active,
+    /// It goes down in an orderly way.
+    ShuttingDown,
+    /// It is fenced: it takes no part.
+    Fenced,
+    /// There is no such broker.
+    #[default]
+    Unregistered,
+}
+
+impl Standing {
+    /// Its words: "fenced".
+    pub fn words(self) -> &'static str {
+        match self {
+            Self::Active => "active",
+            Self::ShuttingDown => "in controlled shutdown",
+            Self::Fenced => "fenced",
+            Self::Unregistered => "not registered",
+        }
+    }
+}
+
 impl Broker {
+    /// Fenced counts before a controlled shutdown.
+    pub fn standing(&self) -> Standing {
+        match (self.fenced, self.in_controlled_shutdown) {
+            (true, _) => Standing::Fenced,
+            (false, true) => Standing::ShuttingDown,
+            (false, false) => Standing::Active,
+        }
+    }
+
     /// The record that told which directories are cordoned.
     pub fn cordoned_by(&self) -> RecordRef {
         self.cordoned

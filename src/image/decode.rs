@@ -6,8 +6,8 @@ use super::partition::Partition;
 use super::sums::PartitionSums;
 use super::tally::TypeTally;
 use crate::ids::{Offset, Uuid};
-use crate::log::{Batch, Log, Record, RecordFault};
-use crate::record::{self, PartitionChangeRecord, PartitionRecord};
+use crate::log::{Batch, Log, Record, RecordFault, Records};
+use crate::record::{self, Frame, PartitionChangeRecord, PartitionRecord};
 use crate::source::RecordRef;
 use std::num::NonZeroUsize;
 use std::ops::Range;
@@ -127,120 +127,75 @@ fn walk_batch<'a>(log: &'a Log, batch: Batch<'a>, changes: bool, take: &mut impl
     if !batch.counts() {
         return;
     }
-    let data = !batch.header().is_control();
-    let changes = changes && !batch.in_checkpoint();
-    let mut run: Option<Run> = None;
+    let mut records = batch.records();
     // Topics of one cluster are often of one size.
-    let mut alike = 0;
-    for record in batch.records() {
-        let item = match record {
-            Ok(record) if !batch.in_checkpoint() && !log.reaches(record.offset()) => continue,
-            Ok(record) => {
-                let applies = data && (batch.in_checkpoint() || record.offset() >= log.apply_from());
-                match applies.then(|| Ready::of(log, &record, changes)).flatten() {
-                    None => Item::Record(record),
-                    Some(ready) => {
-                        let other = match &mut run {
-                            Some(run) => run.add(&record, ready),
-                            None => Some(ready),
-                        };
-                        if let Some(ready) = other
-                            && let Some(run) = run.replace(Run::new(&record, ready, alike))
-                        {
-                            take(run.whole());
-                        }
-                        continue;
-                    }
-                }
-            }
-            // That the end of the batch is missing is known.
-            Err(_) if batch.is_cut() => continue,
-            Err(fault) => Item::Fault(fault),
-        };
-        if let Some(run) = run.take() {
-            alike = usize::try_from(run.tally.records).unwrap_or(0);
-            take(run.whole());
+    let mut room = 0;
+    loop {
+        if let Some(run) = Run::read(&batch, &mut records, changes, &mut room) {
+            take(Item::Run(run));
+            continue;
         }
-        take(item);
-    }
-    if let Some(run) = run {
-        take(run.whole());
-    }
-}
-
-/// A record that can be part of a run.
-struct Ready {
-    version: i16,
-    topic: Uuid,
-    /// Of a PartitionRecord; none of a PartitionChangeRecord.
-    partition: Option<Partition>,
-}
-
-impl Ready {
-    #[inline(always)]
-    fn of(log: &Log, record: &Record<'_>, changes: bool) -> Option<Self> {
-        let value = record.value()?;
-        // The apiKey is the second byte of every frame that a release writes; others go the long way.
-        let api_key = i16::from(*value.get(1)?);
-        let (version, topic, partition) = match api_key {
-            PartitionRecord::API_KEY => {
-                let read = |version, partition: &PartitionRecord<'_>| {
-                    Some((version, partition.topic_id, Some(Partition::of(record.reference(), partition).ok()?)))
-                };
-                record::read_partition(value, read).flatten()?
-            }
-            PartitionChangeRecord::API_KEY if changes => {
-                record::read_change(value, |version, change| (version, change.topic_id, None))?
-            }
-            _ => return None,
-        };
-        let is_known = log.has_only_built_in_schemas() || log.schemas().is_native(api_key, version);
-        is_known.then_some(Self { version, topic, partition })
+        match records.next() {
+            None => return,
+            Some(Ok(record)) if !batch.in_checkpoint() && !log.reaches(record.offset()) => {}
+            Some(Ok(record)) => take(Item::Record(record)),
+            // That the end of the batch is missing is known.
+            Some(Err(_)) if batch.is_cut() => {}
+            Some(Err(fault)) => take(Item::Fault(fault)),
+        }
     }
 }
 
 impl Run {
-    fn new(record: &Record<'_>, ready: Ready, room: usize) -> Self {
-        let Ready { version, topic, partition } = ready;
-        let records = match partition {
-            Some(partition) => {
-                let mut partitions = Vec::with_capacity(room);
-                partitions.push(partition);
-                Alike::Partitions(topic, partitions, PartitionSums::default())
+    /// Takes the next records as long as they belong together. `room`: how many partitions to expect.
+    fn read(batch: &Batch<'_>, records: &mut Records<'_>, changes: bool, room: &mut usize) -> Option<Self> {
+        let (log, in_checkpoint) = (batch.log(), batch.in_checkpoint());
+        let applies = |offset| in_checkpoint || (offset >= log.apply_from() && log.reaches(offset));
+        let first = records.peek_usual().filter(|first| !batch.header().is_control() && applies(first.offset()))?;
+        let Frame { api_key, version, .. } = Frame::parse(first.value()?).ok()?;
+        if !log.has_only_built_in_schemas() && !log.schemas().is_native(api_key, version) {
+            return None;
+        }
+        let (mut last, mut tally) = (first.offset(), TypeTally::default());
+        let alike = match api_key {
+            PartitionRecord::API_KEY => {
+                let (mut topic, mut all, mut sums) = (None, Vec::new(), PartitionSums::default());
+                all.reserve_exact(*room);
+                while let Some(record) = records.peek_usual()
+                    && applies(record.offset())
+                    && let Some((its, read)) = record::read_partition(record.value().unwrap_or_default())
+                    && its == version
+                    && *topic.get_or_insert(read.topic_id) == read.topic_id
+                    && all.last().is_none_or(|before: &Partition| before.id() < read.partition_id)
+                    && let Ok(partition) = Partition::of(record.reference(), &read)
+                {
+                    sums.add(&partition);
+                    all.push(partition);
+                    last = record.offset();
+                    tally.add(record.length().into());
+                    records.pass(&record);
+                }
+                *room = all.len();
+                all.shrink_to_fit();
+                Alike::Partitions(topic?, all, sums)
             }
-            None => Alike::Changes(vec![(topic, record.reference())]),
+            PartitionChangeRecord::API_KEY if changes && !in_checkpoint => {
+                let mut all = Vec::new();
+                while let Some(record) = records.peek_usual()
+                    && applies(record.offset())
+                    && let Some((its, read)) = record::read_change(record.value().unwrap_or_default())
+                    && its == version
+                {
+                    all.push((read.topic_id, record.reference()));
+                    last = record.offset();
+                    tally.add(record.length().into());
+                    records.pass(&record);
+                }
+                Alike::Changes(all)
+            }
+            _ => return None,
         };
-        let mut tally = TypeTally::default();
-        tally.add(record.length().into());
-        Self { version, first: record.reference(), last: record.offset(), tally, records }
-    }
-
-    /// Adds a record; gives it back when it is none of this run.
-    #[inline(always)]
-    fn add(&mut self, record: &Record<'_>, ready: Ready) -> Option<Ready> {
-        if self.version != ready.version {
-            return Some(ready);
-        }
-        match (&mut self.records, ready) {
-            (Alike::Partitions(topic, all, _), Ready { topic: of, partition: Some(partition), .. })
-                if *topic == of && all.last().is_some_and(|last| last.id() < partition.id()) =>
-            {
-                all.push(partition);
-            }
-            (Alike::Changes(all), Ready { topic, partition: None, .. }) => all.push((topic, record.reference())),
-            (_, ready) => return Some(ready),
-        }
-        self.last = record.offset();
-        self.tally.add(record.length().into());
-        None
-    }
-
-    fn whole<'a>(mut self) -> Item<'a> {
-        if let Alike::Partitions(_, partitions, sums) = &mut self.records {
-            partitions.shrink_to_fit();
-            partitions.iter().for_each(|partition| sums.add(partition));
-        }
-        Item::Run(self)
+        (tally.records > 0).then_some(Self { version, first: first.reference(), last, tally, records: alike })
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::partition::Partition;
 use super::records::Records;
-use crate::record::{self, Array};
+use crate::record::{self, Array, MetadataRecord, PartitionChangeRecord};
 
 /// A list of brokers that a partition has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,23 +33,22 @@ impl Named {
     /// No id is as great as there are bits, and no list has one that is no replica.
     const EXACT: u32 = 1 << Self::IDS;
 
-    pub(super) fn of(replicas: Array<'_, i32>, others: [&Array<'_, i32>; 5]) -> Self {
-        let (own, mut greatest) = Self::seen(replicas);
-        let mut all = own;
-        // In a sound state all are replicas, and most are in sync.
-        for list in others.into_iter().filter(|list| !list.is_empty() && **list != replicas) {
-            let (more, great) = Self::seen(*list);
-            all |= more;
-            greatest = greatest.max(great);
-        }
-        let is_exact = greatest < Self::IDS && all == own;
-        Self(all | if is_exact { Self::EXACT } else { 0 })
+    #[inline(always)]
+    pub(super) fn of(replicas: Array<'_, i32>, [a, b, c, d, e]: [Array<'_, i32>; 5]) -> Self {
+        let own = Self::seen(replicas);
+        let all = own | Self::seen(a) | Self::seen(b) | Self::seen(c) | Self::seen(d) | Self::seen(e);
+        let is_exact = all & Self::EXACT == 0 && all == own;
+        Self(all & !Self::EXACT | if is_exact { Self::EXACT } else { 0 })
     }
 
-    /// The bits of some ids, and the greatest of them; negative ones are greater than all others.
-    #[inline]
-    fn seen(list: Array<'_, i32>) -> (u32, u32) {
-        list.iter().fold((0, 0), |(bits, greatest), id| (bits | Self::bit(id), greatest.max(id.cast_unsigned())))
+    /// The bits of some ids, and the bit above them if any id is negative or too great to have its own.
+    #[inline(always)]
+    fn seen(list: Array<'_, i32>) -> u32 {
+        let mut bits = 0;
+        for id in list {
+            bits |= Self::bit(id) | u32::from(id.cast_unsigned() >= Self::IDS) << Self::IDS;
+        }
+        bits
     }
 
     #[inline]
@@ -74,20 +73,21 @@ impl Named {
 /// Whether a broker stands in a list of a partition. The record is read only where nothing else tells.
 #[inline]
 pub(super) fn has(partition: &Partition, list: BrokerList, broker: i32, records: Records<'_>) -> bool {
+    partition.named().has(list, broker).unwrap_or_else(|| read(partition, list, records).contains(&broker))
+}
+
+/// One list by itself. No record is read for one that is known to be empty.
+#[inline(always)]
+pub(super) fn read<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
     let is_empty = match list {
         BrokerList::Replicas | BrokerList::Isr => false,
         BrokerList::Removing | BrokerList::Adding => !partition.is_reassigning(),
         BrokerList::Elr | BrokerList::LastKnownElr => !partition.has_elr(),
     };
-    !is_empty
-        && partition.named().has(list, broker).unwrap_or_else(|| {
-            let all = read(partition, list, records);
-            all.iter().any(|id| id == broker)
-        })
+    if is_empty { Array::EMPTY } else { from_record(partition, list, records) }
 }
 
-/// One list by itself.
-fn read<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
+fn from_record<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
     let at = partition.set_by(list);
     // Most partitions were never changed: what stands behind the list in such a record is not read.
     let place = match list {
@@ -99,5 +99,30 @@ fn read<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Ar
     };
     let value = place.and_then(|place| Some((records.value(at)?, place)));
     let first = value.and_then(|(value, place)| record::partition_list(value, place));
-    first.unwrap_or_else(|| records.partition_cache().get(at).list(list))
+    first.unwrap_or_else(|| match &records.read(at) {
+        Some(MetadataRecord::Partition(record)) => match list {
+            BrokerList::Replicas => record.replicas,
+            BrokerList::Isr => record.isr,
+            BrokerList::Removing => record.removing_replicas,
+            BrokerList::Adding => record.adding_replicas,
+            BrokerList::Elr => record.eligible_leader_replicas.value().unwrap_or_default(),
+            BrokerList::LastKnownElr => record.last_known_elr.value().unwrap_or_default(),
+        },
+        Some(MetadataRecord::PartitionChange(record)) => changed(record, list).unwrap_or_default(),
+        // A ClearElrRecord.
+        _ => Array::EMPTY,
+    })
+}
+
+/// The list that a change sets, if it does.
+#[inline(always)]
+pub(super) fn changed<'a>(record: &PartitionChangeRecord<'a>, list: BrokerList) -> Option<Array<'a, i32>> {
+    match list {
+        BrokerList::Replicas => record.replicas.value(),
+        BrokerList::Isr => record.isr.value(),
+        BrokerList::Removing => record.removing_replicas.value(),
+        BrokerList::Adding => record.adding_replicas.value(),
+        BrokerList::Elr => record.eligible_leader_replicas.value(),
+        BrokerList::LastKnownElr => record.last_known_elr.value(),
+    }
 }

@@ -38,7 +38,7 @@ mod unapplied;
 mod unsupported_by_level;
 
 pub use change::Change;
-pub use cluster::{Broker, BrokerView, Cluster, Controller, Mark};
+pub use cluster::{Broker, BrokerView, Cluster, Controller, Mark, Standing};
 pub use configs::{Configs, Resource, ResourceConfigs};
 pub use conflict::{Conflict, place};
 pub use decoded::DecodedRecord;
@@ -53,7 +53,7 @@ pub(crate) use reader::STOPS_ALL;
 pub use reader::{unknown_tags_problem, unread_problem};
 pub use record_map::RecordMap;
 pub use records::Records;
-pub use replay::{Replay, Transaction, TransactionEnd, Watch};
+pub use replay::{Replay, Transaction, TransactionEnd};
 pub use state::{Pass, State};
 pub use sums::PartitionSums;
 pub use tally::{Tally, TypeTally};

@@ -4,11 +4,11 @@
 //! and, only where these two do not tell it, for each field the record that set that field.
 
 use super::conflict::Conflict;
-use super::lists::{BrokerList, Named};
-use super::records::{PartitionSource, Records};
+use super::lists::{self, BrokerList, Named};
+use super::records::Records;
 use crate::ids::{Epoch, NodeId, Uuid};
 use crate::problem::Code;
-use crate::record::{self, Array, Field, PartitionChangeRecord, PartitionRecord};
+use crate::record::{self, Array, Field, MetadataRecord, PartitionChangeRecord, PartitionRecord};
 use crate::source::RecordRef;
 
 /// The state of one partition. Lists of replicas are not here: see [`PartitionView`].
@@ -219,7 +219,7 @@ impl Partition {
             recovering: state == 1,
             named: Named::of(
                 record.replicas,
-                [&record.isr, &record.removing_replicas, &record.adding_replicas, &elr, &last_known_elr],
+                [record.isr, record.removing_replicas, record.adding_replicas, elr, last_known_elr],
             ),
         });
         Ok(partition)
@@ -230,6 +230,7 @@ impl Partition {
     /// # Errors
     /// When it does not fit; the partition is then as before.
     // Kafka: PartitionRegistration.merge, field by field: null keeps, present (even empty) replaces.
+    #[inline(always)]
     pub(super) fn merge(
         &mut self,
         at: RecordRef,
@@ -241,19 +242,19 @@ impl Partition {
             return Err(bad_recovery_state(at, state));
         }
         let mut from = self.origins();
-        let before = PartitionView::read(self, records);
-        let replicas = set(at, record.replicas, &mut from.replicas, before.replicas);
-        let isr = set(at, record.isr, &mut from.isr, before.isr);
-        let removing = set(at, record.removing_replicas, &mut from.removing, before.removing);
-        let adding = set(at, record.adding_replicas, &mut from.adding, before.adding);
-        let elr = set(at, record.eligible_leader_replicas, &mut from.elr, before.elr);
-        let last_known_elr = set(at, record.last_known_elr, &mut from.last_known_elr, before.last_known_elr);
-        let given = record.directories.value();
-        if given.is_some() {
+        let change = (at, record, records);
+        let replicas = self.list_after(change, BrokerList::Replicas, &mut from.replicas);
+        let isr = self.list_after(change, BrokerList::Isr, &mut from.isr);
+        let removing = self.list_after(change, BrokerList::Removing, &mut from.removing);
+        let adding = self.list_after(change, BrokerList::Adding, &mut from.adding);
+        let elr = self.list_after(change, BrokerList::Elr, &mut from.elr);
+        let last_known_elr = self.list_after(change, BrokerList::LastKnownElr, &mut from.last_known_elr);
+        if record.directories.value().is_some() {
             from.directories = at;
         }
-        let named = given.map_or(before.directories, |given| directories(Some(given), replicas.len()));
-        if let Directories::Named(named) = named
+        if (from.directories == at || from.replicas == at)
+            && let given = record.directories.value().or_else(|| directories_at(from.directories, records))
+            && let Directories::Named(named) = directories(given, replicas.len())
             && named.len() != replicas.len()
         {
             return Err(directory_count(at, replicas.len(), named.len())
@@ -267,7 +268,7 @@ impl Partition {
             elr: elr.len().saturating_add(last_known_elr.len()),
             preferred: replicas.first().unwrap_or(-1),
             recovering: if state == -1 { self.is_recovering() } else { state == 1 },
-            named: Named::of(replicas, [&isr, &removing, &adding, &elr, &last_known_elr]),
+            named: Named::of(replicas, [isr, removing, adding, elr, last_known_elr]),
         };
         let leader = record.leader.value();
         if leader != -2 {
@@ -285,6 +286,19 @@ impl Partition {
         Ok(())
     }
 
+    /// A list as a change leaves it; `from` becomes the change if that sets it.
+    #[inline(always)]
+    fn list_after<'a>(
+        &self,
+        (at, record, records): (RecordRef, &PartitionChangeRecord<'a>, Records<'a>),
+        list: BrokerList,
+        from: &mut RecordRef,
+    ) -> Array<'a, i32> {
+        let Some(given) = lists::changed(record, list) else { return lists::read(self, list, records) };
+        *from = at;
+        given
+    }
+
     /// Empties ELR and last known ELR, as a ClearElrRecord does.
     pub(super) fn clear_elr(&mut self, at: RecordRef) {
         let from = FieldOrigins { elr: at, last_known_elr: at, ..self.origins() };
@@ -293,6 +307,7 @@ impl Partition {
     }
 
     /// Notes the record that changed it, and those that set its fields now.
+    #[inline(always)]
     fn changed(&mut self, at: RecordRef, from: FieldOrigins) {
         self.partition_epoch = self.partition_epoch.wrapping_add(1);
         self.last = at;
@@ -307,6 +322,7 @@ impl Partition {
         }
     }
 
+    #[inline(always)]
     fn origins(&self) -> FieldOrigins {
         if let Some(fields) = &self.fields {
             return **fields;
@@ -332,18 +348,6 @@ impl Partition {
             | flag(shape.elr > 0, HAS_ELR)
             | flag(shape.isr < shape.replicas.saturating_sub(shape.adding), UNDER_REPLICATED);
     }
-}
-
-/// The list of a change record and its handle, or what was there before.
-fn set<'a>(
-    at: RecordRef,
-    given: Field<Option<Array<'a, i32>>>,
-    from: &mut RecordRef,
-    before: Array<'a, i32>,
-) -> Array<'a, i32> {
-    let Some(given) = given.value() else { return before };
-    *from = at;
-    given
 }
 
 struct Shape {
@@ -413,9 +417,10 @@ impl<'a> PartitionView<'a> {
 
     pub(super) fn read(partition: &'a Partition, records: Records<'a>) -> Self {
         // Most were never changed: one record has it all.
-        let only = (partition.last == partition.base).then(|| records.value(partition.base)).flatten();
-        let whole = only.and_then(|value| {
-            record::read_partition(value, |_, record| Self {
+        if partition.last == partition.base
+            && let Some((_, record)) = record::read_partition(records.value(partition.base).unwrap_or_default())
+        {
+            return Self {
                 partition,
                 replicas: record.replicas,
                 isr: record.isr,
@@ -424,30 +429,34 @@ impl<'a> PartitionView<'a> {
                 elr: record.eligible_leader_replicas.value().unwrap_or_default(),
                 last_known_elr: record.last_known_elr.value().unwrap_or_default(),
                 directories: directories(Some(record.directories.value()), record.replicas.len()),
-            })
-        });
-        if let Some(whole) = whole {
-            return whole;
+            };
         }
-        let at = partition.origins();
-        let mut cache = records.partition_cache();
-        let replicas = cache.get(at.replicas).replicas();
+        let list = |list| lists::read(partition, list, records);
+        let replicas = list(BrokerList::Replicas);
         Self {
             partition,
             replicas,
-            removing: cache.get(at.removing).removing(),
-            adding: cache.get(at.adding).adding(),
-            elr: cache.get(at.elr).elr(),
-            last_known_elr: cache.get(at.last_known_elr).last_known_elr(),
-            directories: directories(cache.get(at.directories).directories(), replicas.len()),
-            // Last, since it is what changes most.
-            isr: cache.get(at.isr).isr(),
+            isr: list(BrokerList::Isr),
+            removing: list(BrokerList::Removing),
+            adding: list(BrokerList::Adding),
+            elr: list(BrokerList::Elr),
+            last_known_elr: list(BrokerList::LastKnownElr),
+            directories: directories(directories_at(partition.directories_record(), records), replicas.len()),
         }
+    }
+}
+
+fn directories_at(at: RecordRef, records: Records<'_>) -> Option<Array<'_, Uuid>> {
+    match &records.read(at) {
+        Some(MetadataRecord::Partition(record)) => Some(record.directories.value()),
+        Some(MetadataRecord::PartitionChange(record)) => record.directories.value(),
+        _ => None,
     }
 }
 
 // Kafka: PartitionRegistration and DirectoryId.createDirectoriesFrom take no list, an empty one and one
 // of MIGRATING ids only as the same: MIGRATING for as many replicas as there are.
+#[inline(always)]
 fn directories(named: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<'_> {
     match named {
         Some(named) if named.iter().any(|id| id != Uuid::ZERO) => Directories::Named(named),
@@ -455,85 +464,16 @@ fn directories(named: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<'
     }
 }
 
+#[cold]
 fn bad_recovery_state(at: RecordRef, state: i8) -> Conflict {
     Conflict::new(Code::InvalidValue, at, "unknown leader recovery state")
         .values("0 (recovered) or 1 (recovering)", state.to_string())
 }
 
+#[cold]
 fn directory_count(at: RecordRef, replicas: usize, directories: usize) -> Conflict {
     Conflict::new(Code::DirectoryCountMismatch, at, format!("{replicas} replicas, but {directories} directories"))
         .values(format!("{replicas} directories"), format!("{directories}"))
-}
-
-impl<'a> PartitionSource<'a> {
-    /// What the record says of one list.
-    pub(super) fn list(&self, list: BrokerList) -> Array<'a, i32> {
-        match list {
-            BrokerList::Replicas => self.replicas(),
-            BrokerList::Isr => self.isr(),
-            BrokerList::Removing => self.removing(),
-            BrokerList::Adding => self.adding(),
-            BrokerList::Elr => self.elr(),
-            BrokerList::LastKnownElr => self.last_known_elr(),
-        }
-    }
-
-    fn replicas(&self) -> Array<'a, i32> {
-        match self {
-            Self::Partition(r) => r.replicas,
-            Self::Change(r) => r.replicas.value().unwrap_or_default(),
-            Self::Other => Array::default(),
-        }
-    }
-
-    fn isr(&self) -> Array<'a, i32> {
-        match self {
-            Self::Partition(r) => r.isr,
-            Self::Change(r) => r.isr.value().unwrap_or_default(),
-            Self::Other => Array::default(),
-        }
-    }
-
-    fn removing(&self) -> Array<'a, i32> {
-        match self {
-            Self::Partition(r) => r.removing_replicas,
-            Self::Change(r) => r.removing_replicas.value().unwrap_or_default(),
-            Self::Other => Array::default(),
-        }
-    }
-
-    fn adding(&self) -> Array<'a, i32> {
-        match self {
-            Self::Partition(r) => r.adding_replicas,
-            Self::Change(r) => r.adding_replicas.value().unwrap_or_default(),
-            Self::Other => Array::default(),
-        }
-    }
-
-    // A ClearElrRecord reads as `Other`, and so as empty lists.
-    fn elr(&self) -> Array<'a, i32> {
-        match self {
-            Self::Partition(r) => r.eligible_leader_replicas.value().unwrap_or_default(),
-            Self::Change(r) => r.eligible_leader_replicas.value().unwrap_or_default(),
-            Self::Other => Array::default(),
-        }
-    }
-
-    fn last_known_elr(&self) -> Array<'a, i32> {
-        match self {
-            Self::Partition(r) => r.last_known_elr.value().unwrap_or_default(),
-            Self::Change(r) => r.last_known_elr.value().unwrap_or_default(),
-            Self::Other => Array::default(),
-        }
-    }
-
-    fn directories(&self) -> Option<Array<'a, Uuid>> {
-        match self {
-            Self::Partition(r) => Some(r.directories.value()),
-            Self::Change(r) => r.directories.value(),
-            Self::Other => None,
-        }
-    }
 }
 
 #[cfg(test)]

@@ -3,10 +3,10 @@
 use super::conflict::{Conflict, place};
 use super::decode::{Alike, Item, Run};
 use super::observer::{Hears, Observer};
-use super::replay::{Replay, Transaction, TransactionEnd, Watch};
+use super::replay::{Replay, Transaction, TransactionEnd};
 use super::tally::{Tally, TypeTally};
 use super::unapplied::Unapplied;
-use super::{Change, DecodedRecord, Image, METADATA_VERSION, Provenance};
+use super::{DecodedRecord, Image, METADATA_VERSION, Provenance};
 use super::{directories, retired_records, unsupported_by_level};
 use crate::bytes::{Fault, Malformed};
 use crate::error::Place;
@@ -68,16 +68,9 @@ impl Learnt {
     }
 }
 
-impl<O: Observer> Watch for Reader<'_, O> {
-    fn change(&mut self, at: RecordRef, change: &Change) {
-        self.observer.change(at, change);
-    }
-
-    fn aborted(&mut self, transaction: &Transaction, held: &[RecordRef]) {
-        self.observer.aborted(transaction, held);
-    }
-
-    fn conflict(&mut self, conflict: Conflict) {
+impl<'a, O: Observer> Reader<'a, O> {
+    /// Takes a record that cannot apply, or applies with a warning.
+    pub(super) fn conflict(&mut self, conflict: Conflict) {
         let explained = self.learnt.begins_at.filter(|_| conflict.may_lack_history());
         let (at, applied) = (conflict.record(), conflict.is_applied());
         let mut problem = conflict.problem(self.log);
@@ -92,9 +85,7 @@ impl<O: Observer> Watch for Reader<'_, O> {
         self.observer.refused(at, &problem, applied);
         self.learnt.problems.push(problem);
     }
-}
 
-impl<'a, O: Observer> Reader<'a, O> {
     /// A reader that goes on with what was learnt.
     pub(super) fn new(log: &'a Log, learnt: Learnt, observer: O) -> Self {
         Self { log, batch: None, learnt, observer }

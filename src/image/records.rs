@@ -1,13 +1,11 @@
 //! Reads the records that the image's handles lead to.
 
 use super::lists::{self, BrokerList};
-use super::{Broker, BrokerView, Partition, PartitionView};
+use super::{Broker, BrokerView, Partition, PartitionView, Topic};
 use crate::kafka::codes::MirrorState;
 use crate::kafka::levels::{self, Level};
 use crate::log::{Log, Record, Trust};
-use crate::record::{
-    self, Frame, MetadataRecord, PartitionChangeRecord, PartitionRecord, RegisterBrokerRecord, RegisterControllerRecord,
-};
+use crate::record::{self, Frame, MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord};
 use crate::source::RecordRef;
 use std::borrow::Cow;
 
@@ -40,7 +38,29 @@ impl<'a> Records<'a> {
     /// The value of the record at a handle, or what stands in for it.
     #[inline]
     pub(super) fn value(self, at: RecordRef) -> Option<&'a [u8]> {
-        self.0.stand_in(at).or_else(|| self.0.value(at))
+        match self.0.stand_in(at) {
+            None => self.0.value(at),
+            found => found,
+        }
+    }
+
+    /// Brings the records of a topic's first partitions into the cache, for whoever is about to read them all.
+    pub fn prefetch_partitions(self, topic: &Topic) {
+        self.prefetch(topic.partitions().iter().take(64).map(Partition::created));
+    }
+
+    /// Brings records into the cache. In a loop as short as this the processor waits for many of them at once.
+    pub(super) fn prefetch(self, all: impl Iterator<Item = RecordRef>) {
+        let (mut buffer, mut bytes, mut sum) = (None, &[][..], 0);
+        for at in all {
+            if buffer.replace(at.buffer()) != Some(at.buffer()) {
+                bytes = self.0.source().bytes(at.buffer());
+            }
+            if let Some([first, .., last]) = bytes.get(at.position().0 as usize..).and_then(<[u8]>::first_chunk::<64>) {
+                sum ^= first ^ last;
+            }
+        }
+        std::hint::black_box(sum);
     }
 
     /// The broker registration at a handle.
@@ -98,46 +118,5 @@ impl<'a> Records<'a> {
     /// A broker with what its records say; none when the file no longer holds them.
     pub fn registered(self, broker: &'a Broker) -> Option<BrokerView<'a>> {
         BrokerView::read(broker, self)
-    }
-
-    pub(super) fn partition_cache(self) -> PartitionCache<'a> {
-        PartitionCache { records: self, last: None }
-    }
-}
-
-/// A record that sets fields of a partition.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum PartitionSource<'a> {
-    Partition(PartitionRecord<'a>),
-    Change(PartitionChangeRecord<'a>),
-    Other,
-}
-
-/// The fields of one partition mostly come from one record, so the last one read is kept.
-pub(super) struct PartitionCache<'a> {
-    records: Records<'a>,
-    last: Option<(RecordRef, PartitionSource<'a>)>,
-}
-
-impl<'a> PartitionCache<'a> {
-    pub(super) fn get(&mut self, at: RecordRef) -> PartitionSource<'a> {
-        if let Some((known, source)) = self.last
-            && known == at
-        {
-            return source;
-        }
-        let value = self.records.value(at).unwrap_or_default();
-        let source = record::read_partition(value, |_, record| PartitionSource::Partition(*record))
-            .or_else(|| record::read_change(value, |_, record| PartitionSource::Change(*record)));
-        let source = match source {
-            Some(source) => source,
-            None => match record::read(value).map(|reading| reading.record) {
-                Ok(MetadataRecord::Partition(record)) => PartitionSource::Partition(record),
-                Ok(MetadataRecord::PartitionChange(record)) => PartitionSource::Change(record),
-                _ => PartitionSource::Other,
-            },
-        };
-        self.last = Some((at, source));
-        source
     }
 }

@@ -3,9 +3,10 @@
 //! Follows the controller (`OffsetControlManager`): what is aborted never applies. The image loaders of
 //! brokers (`MetadataBatchLoader`) differ in one case, which is reported.
 
-use super::change::Change;
 use super::conflict::Conflict;
+use super::observer::Observer;
 use super::partition::Partition;
+use super::reader::Reader;
 use super::records::Records;
 use super::sums::PartitionSums;
 use super::topics::Waiting;
@@ -62,22 +63,6 @@ pub enum TransactionEnd {
     Open,
 }
 
-/// What a replay tells while it goes on.
-pub trait Watch {
-    /// A record took effect.
-    fn change(&mut self, at: RecordRef, change: &Change) {
-        let _ = (at, change);
-    }
-
-    /// A record cannot apply, or applies with a remark.
-    fn conflict(&mut self, conflict: Conflict);
-
-    /// A transaction was aborted: these records of it never apply.
-    fn aborted(&mut self, transaction: &Transaction, held: &[RecordRef]) {
-        let _ = (transaction, held);
-    }
-}
-
 impl Replay {
     /// A replay onto an image.
     pub fn new(image: Image) -> Self {
@@ -126,15 +111,20 @@ impl Replay {
     }
 
     /// Takes one metadata record of the log.
-    pub fn record(&mut self, at: RecordRef, record: &MetadataRecord<'_>, watch: &mut impl Watch) {
+    pub(super) fn record(
+        &mut self,
+        at: RecordRef,
+        record: &MetadataRecord<'_>,
+        reader: &mut Reader<'_, impl Observer>,
+    ) {
         use MetadataRecord as R;
         if let R::BeginTransaction(_) | R::EndTransaction(_) | R::AbortTransaction(_) = record {
-            self.catch_up(watch);
+            self.catch_up(reader);
         }
         match record {
             MetadataRecord::BeginTransaction(begin) => {
                 if let Some(open) = &self.open {
-                    watch.conflict(
+                    reader.conflict(
                         Conflict::new(Code::BadTransaction, at, "a transaction begins while another is still open")
                             .against(open.begin, "start of the open transaction")
                             .kafka("a controller stops here; brokers skip this record"),
@@ -148,13 +138,13 @@ impl Replay {
                 Some(open) => {
                     for &held in &open.held {
                         if let Some(record) = Records::new(&self.image.log.clone()).read(held) {
-                            self.apply(held, &record, watch);
+                            self.apply(held, &record, reader);
                         }
                     }
                     let end = TransactionEnd::Committed(at);
                     self.closed.push(open.closed(end));
                 }
-                None => watch.conflict(outside(at, "ends")),
+                None => reader.conflict(outside(at, "ends")),
             },
             MetadataRecord::AbortTransaction(abort) => match self.open.take() {
                 Some(open) => {
@@ -164,31 +154,31 @@ impl Replay {
                     let reason = abort.reason.value().map(|text| text.to_str().into_owned());
                     let end = TransactionEnd::Aborted { record: at, reason };
                     let transaction = open.closed(end);
-                    watch.aborted(&transaction, &open.held);
+                    reader.observer.aborted(&transaction, &open.held);
                     self.closed.push(transaction);
                 }
-                None => watch.conflict(outside(at, "is aborted")),
+                None => reader.conflict(outside(at, "is aborted")),
             },
             _ => {
                 if let Some(aborted) = self.aborted_in_batch.take() {
-                    self.report_return(at, aborted, watch);
+                    self.report_return(at, aborted, reader);
                 }
                 match &mut self.open {
                     Some(open) => open.held.push(at),
-                    None => self.apply(at, record, watch),
+                    None => self.apply(at, record, reader),
                 }
             }
         }
     }
 
     /// Takes changes of partitions, which may wait for others of the same topics until [`Self::catch_up`].
-    pub(super) fn changes(&mut self, changes: Vec<(Uuid, RecordRef)>, watch: &mut impl Watch) {
+    pub(super) fn changes(&mut self, changes: Vec<(Uuid, RecordRef)>, reader: &mut Reader<'_, impl Observer>) {
         /// Of 16 bytes each.
         const MOST: usize = 1 << 20;
         if let Some((_, first)) = changes.first()
             && let Some(aborted) = self.aborted_in_batch.take()
         {
-            self.report_return(*first, aborted, watch);
+            self.report_return(*first, aborted, reader);
         }
         if let Some(open) = &mut self.open {
             return open.held.extend(changes.into_iter().map(|(_, at)| at));
@@ -197,19 +187,19 @@ impl Replay {
             self.waiting.push(self.image.topics.waiting(self.waiting.len(), topic, at));
         }
         if self.waiting.len() >= MOST {
-            self.catch_up(watch);
+            self.catch_up(reader);
         }
     }
 
     /// Applies the changes that wait. Whoever looks at topics or finds a problem does this first, so that nobody can tell
     /// that they waited.
-    pub(super) fn catch_up(&mut self, watch: &mut impl Watch) {
+    pub(super) fn catch_up(&mut self, reader: &mut Reader<'_, impl Observer>) {
         if self.waiting.is_empty() {
             return;
         }
         let Image { log, topics, .. } = &mut self.image;
         let conflicts = topics.change_partitions(std::mem::take(&mut self.waiting), Records::new(log));
-        conflicts.into_iter().for_each(|conflict| watch.conflict(conflict));
+        conflicts.into_iter().for_each(|conflict| reader.conflict(conflict));
     }
 
     /// Takes the partitions of a topic that has none yet, all at once; gives back those that are to be taken one by one.
@@ -218,9 +208,9 @@ impl Replay {
         topic: Uuid,
         partitions: Vec<Partition>,
         sums: PartitionSums,
-        watch: &mut impl Watch,
+        reader: &mut Reader<'_, impl Observer>,
     ) -> Vec<Partition> {
-        self.catch_up(watch);
+        self.catch_up(reader);
         match self.open.is_none() && self.aborted_in_batch.is_none() {
             true => self.image.topics.fill(topic, partitions, sums),
             false => partitions,
@@ -228,41 +218,58 @@ impl Replay {
     }
 
     /// Takes one partition, decoded and checked: of a snapshot, where no transaction can be, or of the log.
-    pub(super) fn partition(&mut self, in_checkpoint: bool, topic: Uuid, partition: Partition, watch: &mut impl Watch) {
+    pub(super) fn partition(
+        &mut self,
+        in_checkpoint: bool,
+        topic: Uuid,
+        partition: Partition,
+        reader: &mut Reader<'_, impl Observer>,
+    ) {
         let at = partition.created();
         if !in_checkpoint {
             if let Some(aborted) = self.aborted_in_batch.take() {
-                self.report_return(at, aborted, watch);
+                self.report_return(at, aborted, reader);
             }
             if let Some(open) = &mut self.open {
                 return open.held.push(at);
             }
         }
-        self.catch_up(watch);
+        self.catch_up(reader);
         match self.image.apply_partition(topic, partition) {
-            Ok(change) => watch.change(at, &change),
-            Err(conflict) => watch.conflict(conflict),
+            Ok(change) => reader.observer.change(at, &change),
+            Err(conflict) => reader.conflict(conflict),
         }
     }
 
     /// Takes one metadata record of a snapshot, where no transaction can be.
-    pub fn checkpoint_record(&mut self, at: RecordRef, record: &MetadataRecord<'_>, watch: &mut impl Watch) {
+    pub(super) fn checkpoint_record(
+        &mut self,
+        at: RecordRef,
+        record: &MetadataRecord<'_>,
+        reader: &mut Reader<'_, impl Observer>,
+    ) {
         match record {
             MetadataRecord::BeginTransaction(_)
             | MetadataRecord::EndTransaction(_)
-            | MetadataRecord::AbortTransaction(_) => watch.conflict(Conflict::new(
+            | MetadataRecord::AbortTransaction(_) => reader.conflict(Conflict::new(
                 Code::BadTransaction,
                 at,
                 "a transaction record in a snapshot, where it is not allowed",
             )),
-            _ => self.apply(at, record, watch),
+            _ => self.apply(at, record, reader),
         }
     }
 
     /// Takes one control record. They take effect at once, also inside a transaction.
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
-    pub fn control(&mut self, at: RecordRef, epoch: Epoch, record: &ControlRecord<'_>, watch: &mut impl Watch) {
-        self.catch_up(watch);
+    pub(super) fn control(
+        &mut self,
+        at: RecordRef,
+        epoch: Epoch,
+        record: &ControlRecord<'_>,
+        reader: &mut Reader<'_, impl Observer>,
+    ) {
+        self.catch_up(reader);
         let quorum = &mut self.image.quorum;
         let change = match record {
             ControlRecord::LeaderChange(change) => quorum.set_leader(at, epoch, change),
@@ -272,7 +279,7 @@ impl Replay {
                 if !(0..=1).contains(&level) {
                     let words = format!("kraft.version {level}, which no release up to 4.4 supports");
                     let conflict = Conflict::new(Code::UnsupportedLevel, at, words).values("0 or 1", level.to_string());
-                    watch.conflict(conflict.kafka("refuses to start: unknown KRaft feature level").applied());
+                    reader.conflict(conflict.kafka("refuses to start: unknown KRaft feature level").applied());
                 }
                 quorum.set_kraft_version(at, level)
             }
@@ -283,7 +290,7 @@ impl Replay {
                     let words =
                         format!("a set of {} voters, of which the first {kept} are kept here", voters.voters.len());
                     let conflict = Conflict::new(Code::InvalidValue, at, words).applied();
-                    watch.conflict(conflict.kafka("has no such limit").goes_on());
+                    reader.conflict(conflict.kafka("has no such limit").goes_on());
                 }
                 change
             }
@@ -293,10 +300,10 @@ impl Replay {
             | ControlRecord::SnapshotFooter(_)
             | ControlRecord::Unknown { .. } => return,
         };
-        watch.change(at, &change);
+        reader.observer.change(at, &change);
     }
 
-    fn apply(&mut self, at: RecordRef, record: &MetadataRecord<'_>, watch: &mut impl Watch) {
+    fn apply(&mut self, at: RecordRef, record: &MetadataRecord<'_>, reader: &mut Reader<'_, impl Observer>) {
         use MetadataRecord as R;
         // What a controller writes among changes of partitions, and has nothing to do with topics.
         let is_apart = matches!(
@@ -310,30 +317,30 @@ impl Replay {
                 | R::Config(_)
         );
         if !is_apart {
-            self.catch_up(watch);
+            self.catch_up(reader);
         }
         match self.image.apply(at, record) {
             Ok((change, remark)) => {
-                watch.change(at, &change);
+                reader.observer.change(at, &change);
                 if let Some(remark) = remark {
-                    self.catch_up(watch);
-                    watch.conflict(remark);
+                    self.catch_up(reader);
+                    reader.conflict(remark);
                 }
             }
             Err(conflict) => {
-                self.catch_up(watch);
-                watch.conflict(conflict);
+                self.catch_up(reader);
+                reader.conflict(conflict);
             }
         }
     }
 
     // Kafka: MetadataBatchLoader forgets that it must drop the aborted records when another record
     // follows before its next flush.
-    fn report_return(&self, at: RecordRef, aborted: usize, watch: &mut impl Watch) {
+    fn report_return(&self, at: RecordRef, aborted: usize, reader: &mut Reader<'_, impl Observer>) {
         let Some(transaction) = self.closed.get(aborted) else {
             return;
         };
-        watch.conflict(
+        reader.conflict(
             Conflict::new(
                 Code::AbortedTransactionReturns,
                 at,

@@ -14,25 +14,26 @@ pub struct PartitionSums {
     pub reassigning: usize,
 }
 
+// The arithmetic wraps, so that the same type can hold by how much sums change.
 impl PartitionSums {
     /// Counts another one.
     #[inline]
     pub(super) fn add(&mut self, partition: &Partition) {
-        self.change(partition, usize::saturating_add);
+        self.change(partition, usize::wrapping_add);
     }
 
     /// Counts all that others counted.
     pub(super) fn add_all(&mut self, others: Self) {
-        self.all = self.all.saturating_add(others.all);
-        self.offline = self.offline.saturating_add(others.offline);
-        self.under_replicated = self.under_replicated.saturating_add(others.under_replicated);
-        self.reassigning = self.reassigning.saturating_add(others.reassigning);
+        self.all = self.all.wrapping_add(others.all);
+        self.offline = self.offline.wrapping_add(others.offline);
+        self.under_replicated = self.under_replicated.wrapping_add(others.under_replicated);
+        self.reassigning = self.reassigning.wrapping_add(others.reassigning);
     }
 
     /// Does not count one any more.
     #[inline]
     pub(super) fn remove(&mut self, partition: &Partition) {
-        self.change(partition, usize::saturating_sub);
+        self.change(partition, usize::wrapping_sub);
     }
 
     #[inline]

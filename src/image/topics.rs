@@ -56,8 +56,9 @@ impl Topic {
     }
 
     fn index(&self, id: i32) -> Result<usize, usize> {
-        match self.partitions.last() {
-            Some(last) if last.id() < id => Err(self.partitions.len()),
+        // In a sound topic the number of a partition is its place.
+        match self.partitions.get(id as usize) {
+            Some(partition) if partition.id() == id => Ok(id as usize),
             _ => self.partitions.binary_search_by_key(&id, Partition::id),
         }
     }
@@ -108,8 +109,9 @@ type Slot = u32;
 /// A change of a partition that waits.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Waiting {
-    /// The slot of its topic, and its place among all that wait.
-    order: u64,
+    topic: Slot,
+    /// Its place among all that wait.
+    place: u32,
     at: RecordRef,
 }
 
@@ -356,66 +358,30 @@ impl Topics {
         record: &PartitionChangeRecord<'_>,
         records: Records<'_>,
     ) -> Result<Change, Conflict> {
-        self.change_in(self.slot(record.topic_id), at, record, records)
+        let topic = self.slot(record.topic_id).and_then(|slot| self.topics.get_mut(slot)).map(Arc::make_mut);
+        let partition = to_change(topic, at, record)?;
+        let before = partition.clone();
+        partition.merge(at, record, records)?;
+        self.sums.remove(&before);
+        self.sums.add(partition);
+        Ok(Change::Partition { topic: record.topic_id, before: Some(before), after: partition.clone() })
     }
 
     /// A change that can be read, for [`Self::change_partitions`]: the `n`th of those that wait. Until then no topic may
     /// come or go.
+    #[inline]
     pub(super) fn waiting(&self, n: usize, topic: Uuid, at: RecordRef) -> Waiting {
-        let slot = self.slot(topic).unwrap_or(Slot::MAX);
-        Waiting { order: u64::from(slot) << Slot::BITS | n as u64, at }
+        Waiting { topic: self.by_id.get(&topic).copied().unwrap_or(Slot::MAX), place: n as u32, at }
     }
 
     /// Applies changes topic by topic, and those of each topic in their order: one by one they would cost several times
     /// as much, for topics, partitions and their records lie far apart in memory. Gives those that cannot apply, in the
     /// order of all.
     pub(super) fn change_partitions(&mut self, mut waiting: Vec<Waiting>, records: Records<'_>) -> Vec<Conflict> {
-        waiting.sort_unstable_by_key(|change| change.order);
-        let mut conflicts = Vec::new();
-        for Waiting { order, at } in waiting {
-            let slot = Some((order >> Slot::BITS) as Slot);
-            let change = |_, record: &PartitionChangeRecord<'_>| self.change_in(slot, at, record, records).err();
-            let value = records.value(at).unwrap_or_default();
-            if let Some(conflict) = record::read_change(value, change).flatten() {
-                conflicts.push((order as u32, conflict));
-            }
-        }
+        let (sums, mut conflicts) = change_all(&mut self.topics.slots, 0, &mut waiting, records);
+        self.sums.add_all(sums);
         conflicts.sort_unstable_by_key(|(n, _)| *n);
         conflicts.into_iter().map(|(_, conflict)| conflict).collect()
-    }
-
-    fn change_in(
-        &mut self,
-        slot: Option<Slot>,
-        at: RecordRef,
-        record: &PartitionChangeRecord<'_>,
-        records: Records<'_>,
-    ) -> Result<Change, Conflict> {
-        let id = record.partition_id;
-        let Some(topic) = slot.and_then(|slot| self.topics.get_mut(slot)) else {
-            return Err(unknown_topic(at, &format!("a change of partition {id}"), record.topic_id));
-        };
-        let Ok(place) = topic.index(id) else {
-            let name = Quoted(&topic.name);
-            return Err(Conflict::new(
-                Code::UnknownPartition,
-                at,
-                format!("change of partition {id} of topic {name}, which has no such partition"),
-            )
-            .against(
-                topic.record,
-                format!("the topic, with {}", counted(topic.partitions.len(), "partition", "partitions")),
-            ));
-        };
-        let Some(partition) = Arc::make_mut(topic).partitions.get_mut(place) else {
-            return Ok(Change::None);
-        };
-        let before = partition.clone();
-        partition.merge(at, record, records)?;
-        let after = partition.clone();
-        self.sums.remove(&before);
-        self.sums.add(&after);
-        Ok(Change::Partition { topic: record.topic_id, before: Some(before), after })
     }
 
     // Kafka: a draft of 4.5 (KIP-1279). The last record wins, and the controller repeats it to have brokers look at
@@ -476,6 +442,77 @@ impl Topics {
         }
         Ok(Change::ElrCleared { partitions: cleared })
     }
+}
+
+/// Applies changes to the topics from slot `first` on, many of them on all cores. Returns by how much the sums change, and
+/// the conflicts, each with the place of its change.
+fn change_all(
+    slots: &mut [Option<Arc<Topic>>],
+    first: usize,
+    waiting: &mut [Waiting],
+    records: Records<'_>,
+) -> (PartitionSums, Vec<(u32, Conflict)>) {
+    /// So many records fit into the cache of one core.
+    const AT_ONCE: usize = 1 << 10;
+    if waiting.len() > AT_ONCE && slots.len() > 1 {
+        let (low, high) = slots.split_at_mut(slots.len() / 2);
+        let middle = first.saturating_add(low.len());
+        let mut count = 0;
+        for n in 0..waiting.len() {
+            let is_low = waiting.get(n).is_some_and(|change| (change.topic as usize) < middle);
+            waiting.swap(count, n);
+            count = count.wrapping_add(is_low.into());
+        }
+        let (of_low, of_high) = waiting.split_at_mut(count);
+        let ((mut sums, mut conflicts), others) =
+            rayon::join(|| change_all(low, first, of_low, records), || change_all(high, middle, of_high, records));
+        sums.add_all(others.0);
+        conflicts.extend(others.1);
+        return (sums, conflicts);
+    }
+    waiting.sort_unstable_by_key(|change| u64::from(change.topic) << u32::BITS | u64::from(change.place));
+    records.prefetch(waiting.iter().map(|change| change.at));
+    let (mut sums, mut conflicts) = (PartitionSums::default(), Vec::new());
+    for changes in waiting.chunk_by(|one, next| one.topic == next.topic) {
+        let slot = changes.first().and_then(|change| (change.topic as usize).checked_sub(first));
+        let mut topic = slot.and_then(|slot| slots.get_mut(slot)?.as_mut()).map(Arc::make_mut);
+        if let Some(topic) = topic.as_ref().filter(|topic| topic.partitions.len() / 4 <= changes.len()) {
+            records.prefetch_partitions(topic);
+        }
+        for &Waiting { place, at, .. } in changes {
+            let Some((_, record)) = record::read_change(records.value(at).unwrap_or_default()) else { continue };
+            match to_change(topic.as_deref_mut(), at, &record) {
+                Ok(partition) => {
+                    sums.remove(partition);
+                    if let Err(conflict) = partition.merge(at, &record, records) {
+                        conflicts.push((place, conflict));
+                    }
+                    sums.add(partition);
+                }
+                Err(conflict) => conflicts.push((place, conflict)),
+            }
+        }
+    }
+    (sums, conflicts)
+}
+
+/// The partition that a change is for.
+#[inline(always)]
+fn to_change<'t>(
+    topic: Option<&'t mut Topic>,
+    at: RecordRef,
+    record: &PartitionChangeRecord<'_>,
+) -> Result<&'t mut Partition, Conflict> {
+    let id = record.partition_id;
+    let Some(topic) = topic else {
+        return Err(unknown_topic(at, &format!("a change of partition {id}"), record.topic_id));
+    };
+    let count = topic.partitions.len();
+    topic.index(id).ok().and_then(|place| topic.partitions.get_mut(place)).ok_or_else(|| {
+        let words = format!("change of partition {id} of topic {}, which has no such partition", Quoted(&topic.name));
+        Conflict::new(Code::UnknownPartition, at, words)
+            .against(topic.record, format!("the topic, with {}", counted(count, "partition", "partitions")))
+    })
 }
 
 /// Gives back what a map reserved, unless others have it too.

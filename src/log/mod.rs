@@ -519,6 +519,12 @@ impl Log {
         })
     }
 
+    /// Whether a record is in an uncompressed batch of a snapshot whose name and header give its origin.
+    pub fn is_in_plain_snapshot(&self, r: RecordRef) -> bool {
+        let Some(Owner::File(file)) = self.owner(r.buffer()) else { return false };
+        self.files.get(file).is_some_and(|file| file.kind.epoch().is_some() && file.header_time.is_some())
+    }
+
     /// Where a record of a snapshot comes from, unless it is compressed: the file says it for all.
     fn origin_in_checkpoint(&self, r: RecordRef) -> Option<Origin> {
         let Owner::File(file) = self.owner(r.buffer())? else {

@@ -384,6 +384,22 @@ impl<'a> Records<'a> {
         Position(self.at as u64)
     }
 
+    /// The next record if it is framed as metadata records are, without moving on.
+    #[inline(always)]
+    pub(crate) fn peek_usual(&self) -> Option<Record<'a>> {
+        if self.done || i64::from(self.index) >= i64::from(self.count) {
+            return None;
+        }
+        Some(self.frame.usual(self.bytes, self.at)?.0)
+    }
+
+    /// Moves past the record that [`Self::peek_usual`] gave.
+    #[inline(always)]
+    pub(crate) fn pass(&mut self, record: &Record<'_>) {
+        self.index = self.index.saturating_add(1);
+        self.at = self.at.saturating_add(record.length as usize);
+    }
+
     #[cold]
     fn end(&mut self) -> Option<RecordFault> {
         self.done = true;
@@ -406,18 +422,23 @@ impl<'a> Records<'a> {
 impl<'a> Iterator for Records<'a> {
     type Item = Result<Record<'a>, RecordFault>;
 
-    #[inline]
+    #[inline(always)]
     fn next(&mut self) -> Option<Self::Item> {
+        if let Some(record) = self.peek_usual() {
+            self.pass(&record);
+            return Some(Ok(record));
+        }
+        self.next_unusual()
+    }
+}
+
+impl<'a> Records<'a> {
+    fn next_unusual(&mut self) -> Option<Result<Record<'a>, RecordFault>> {
         if self.done {
             return None;
         }
         if i64::from(self.index) >= i64::from(self.count) || self.at >= self.bytes.len() {
             return self.end().map(Err);
-        }
-        if let Some((record, end)) = self.frame.usual(self.bytes, self.at) {
-            self.index = self.index.saturating_add(1);
-            self.at = end;
-            return Some(Ok(record));
         }
         let read = self.frame.any(self.bytes, self.at, self.index);
         self.index = self.index.saturating_add(1);

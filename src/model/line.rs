@@ -45,10 +45,14 @@ impl<'t> Line<'t> {
         Self { raw: true, ..self }
     }
 
+    #[inline(always)]
     fn join(&mut self) {
         // What follows its name needs no comma.
         if self.named & 1 == 0 && self.begun & 1 == 1 {
-            self.out.push_str(if self.form == Form::Line { ", " } else { "," });
+            self.out.push(',');
+            if self.form == Form::Line {
+                self.out.push(' ');
+            }
         }
         self.named &= !1;
         self.begun |= 1;
@@ -95,7 +99,7 @@ impl Sink for Line<'_> {
         let out = &mut *self.out;
         match value {
             Value::Int(number) => out.number(*number),
-            Value::Bool(yes) => out.add(yes_or_no(*yes, exact)),
+            Value::Bool(yes) => yes_or_no(*yes, exact, out),
             Value::Count(number) | Value::Size(number) if exact => out.number(*number),
             Value::Time(time) if time.0 >= 0 => quoted(form, out, |out| out.time(*time)),
             Value::Uuid(id) => quoted(form, out, |out| out.id(*id)),
@@ -103,7 +107,7 @@ impl Sink for Line<'_> {
                 Some(name) if !exact => out.add(name),
                 _ => quoted(form, out, |out| out.id(*id)),
             },
-            Value::Null | Value::Time(_) => out.add(nothing(form)),
+            Value::Null | Value::Time(_) => nothing(form, out),
             _ if form == Form::Json => {
                 self.json(value);
                 &mut *self.out
@@ -123,18 +127,18 @@ impl Sink for Line<'_> {
                     None => out,
                 }
             }
-            Value::Text(_) | Value::Secret(_) | Value::List(_) | Value::Fields(_) => out.add(nothing(form)),
+            Value::Text(_) | Value::Secret(_) | Value::List(_) | Value::Fields(_) => nothing(form, out),
         };
     }
 
     fn null(&mut self) {
         self.join();
-        self.out.push_str(nothing(self.form));
+        nothing(self.form, self.out);
     }
 
     fn bool(&mut self, yes: bool) {
         self.join();
-        self.out.push_str(yes_or_no(yes, matches!(self.form, Form::Plain | Form::Json)));
+        yes_or_no(yes, matches!(self.form, Form::Plain | Form::Json), self.out);
     }
 
     fn int(&mut self, number: i64) {
@@ -146,7 +150,8 @@ impl Sink for Line<'_> {
         self.join();
         let is_json = self.form == Form::Json;
         if numbers.is_empty() && !is_json {
-            return self.out.push_str(nothing(self.form));
+            nothing(self.form, self.out);
+            return;
         }
         if is_json {
             self.out.push('[');
@@ -193,7 +198,7 @@ impl Sink for Line<'_> {
         if self.form == Form::Json {
             self.out.push(if self.fields & 1 == 1 { '}' } else { ']' });
         } else if self.begun & 1 == 0 {
-            self.out.push_str(nothing(self.form));
+            nothing(self.form, self.out);
         }
         self.begun >>= 1;
         self.named >>= 1;
@@ -211,20 +216,22 @@ fn quoted(form: Form, out: &mut String, write: impl FnOnce(&mut String) -> &mut 
     out
 }
 
-fn yes_or_no(yes: bool, exact: bool) -> &'static str {
+#[inline]
+fn yes_or_no(yes: bool, exact: bool, out: &mut String) -> &mut String {
     match (exact, yes) {
-        (true, true) => "true",
-        (true, false) => "false",
-        (false, true) => "yes",
-        (false, false) => "no",
+        (true, true) => out.add("true"),
+        (true, false) => out.add("false"),
+        (false, true) => out.add("yes"),
+        (false, false) => out.add("no"),
     }
 }
 
-fn nothing(form: Form) -> &'static str {
+#[inline]
+fn nothing(form: Form, out: &mut String) -> &mut String {
     match form {
-        Form::Line => "none",
-        Form::Cell => "-",
-        Form::Plain => "",
-        Form::Json => "null",
+        Form::Line => out.add("none"),
+        Form::Cell => out.add("-"),
+        Form::Plain => out,
+        Form::Json => out.add("null"),
     }
 }

@@ -105,9 +105,15 @@ impl<'a> Object<'a> {
     pub fn turn(&mut self, partition: &'a Partition) {
         if let (Id::Partition(_, number), Part::Partition(_, part)) = (&mut self.id, &mut self.part) {
             *number = partition.id();
-            *part = partition;
+            let (before, now) = (std::mem::replace(part, partition).last(), partition.last());
             self.partition = OnceCell::new();
-            self.origin = OnceCell::new();
+            match self.origin.get_mut() {
+                // Within a snapshot only the position differs.
+                Some(Some(origin)) if before.buffer() == now.buffer() && self.log.is_in_plain_snapshot(now) => {
+                    origin.position = now.position();
+                }
+                _ => self.origin = OnceCell::new(),
+            }
         }
     }
 
@@ -144,6 +150,7 @@ impl<'a> Object<'a> {
     }
 
     /// A partition with its lists.
+    #[inline]
     pub fn view(&self) -> Option<&PartitionView<'a>> {
         let partition = self.partition()?;
         Some(self.partition.get_or_init(|| self.records().partition(partition)))
@@ -188,6 +195,7 @@ impl<'a> Object<'a> {
     }
 
     /// Where that record stands.
+    #[inline]
     pub fn origin(&self) -> Option<&Origin> {
         self.origin.get_or_init(|| self.log.origin(self.set_by()?)).as_ref()
     }

@@ -11,7 +11,7 @@ use super::control::{ControlFault, control_schema_version, control_type};
 use super::frame::{Frame, FrameFault};
 use super::owned::{Fields, Owned};
 use super::value::{Field, Text};
-use crate::bytes::{Cursor, Malformed, Read};
+use crate::bytes::{Cursor, Malformed};
 use crate::ids::Uuid;
 use crate::schema::{self, Default, Record, Schemas, Type};
 use reader::{Reader, Tagged};
@@ -218,53 +218,14 @@ impl<'a> Struct<'a> {
         })
     }
 
-    /// Has each field read that the record holds, in schema order: its index, its schema, where its value begins.
-    #[inline]
-    pub(super) fn each(&self, mut read: impl FnMut(usize, &'a schema::Field, &mut Cursor<'a>) -> Read<()>) {
-        let (tags, version) = (self.has_tags().then(|| self.tags()), self.reader.version);
-        let mut cursor = Cursor::at(self.value, self.start);
-        for (index, field) in self.layout.fields.iter().enumerate() {
-            let mut tagged;
-            let from = if !field.versions.contains(version) {
-                continue;
-            } else if !field.is_tagged(version) {
-                &mut cursor
-            } else if let Some(start) = tags.as_ref().and_then(|tags| tags.start(field)) {
-                tagged = Cursor::at(self.value, start);
-                &mut tagged
-            } else {
-                continue;
-            };
-            // It was read before, when the struct was.
-            if read(index, field, from).is_err() {
-                return;
-            }
-        }
-    }
-
-    /// The value of a field, where that begins.
-    #[inline]
-    pub(super) fn read(&self, field: &'a schema::Field, at: &mut Cursor<'a>) -> Read<Value<'a>> {
-        self.reader.field(field, at, self.value)
-    }
-
-    /// The same of a list, where it is not null.
-    #[inline]
-    pub(super) fn read_list(&self, item: &'a Type, at: &mut Cursor<'a>) -> Read<Option<List<'a>>> {
-        self.reader.list(item, at, self.value)
-    }
-
     /// Whether the record has tagged fields, known or not.
-    pub fn has_tags(&self) -> bool {
+    fn has_tags(&self) -> bool {
         self.value.get(self.tags_at) != Some(&0)
     }
 
-    /// The tagged fields that the record leaves out, each with what that means.
-    pub fn left_out(&self) -> impl Iterator<Item = (&'a schema::Field, Value<'a>)> + use<'a> {
-        let (version, tags) = (self.reader.version, self.tags());
-        let fields = self.layout.fields.iter();
-        let left_out = fields.filter(move |field| field.is_tagged(version) && tags.start(field).is_none());
-        left_out.map(|field| (field, default(field)))
+    /// A bit for the tag of each known tagged field that the record holds.
+    pub fn known_tags(&self) -> u32 {
+        self.tags().0.iter().rev().fold(0, |bits, start| bits << 1 | u32::from(*start > 0))
     }
 
     /// A field by its schema name.
@@ -332,7 +293,7 @@ impl<'a> Struct<'a> {
 }
 
 /// What a field means when it is absent.
-fn default<'a>(field: &'a schema::Field) -> Value<'a> {
+pub fn default<'a>(field: &'a schema::Field) -> Value<'a> {
     match (&field.default, &field.kind) {
         (Default::Null, _) | (_, Type::Struct(_)) => Value::Null,
         (Default::Text(text), _) => Value::Text(Text::new(text.as_bytes())),
@@ -363,7 +324,7 @@ impl FieldView<'_> {
 }
 
 /// Whether a value is what a field means when it is absent.
-pub(super) fn is_default(field: &schema::Field, value: Value<'_>) -> bool {
+fn is_default(field: &schema::Field, value: Value<'_>) -> bool {
     match (value, default(field)) {
         (Value::Null, Value::Null) => true,
         (Value::Bool(a), Value::Bool(b)) => a == b,
@@ -387,21 +348,6 @@ impl<'a> List<'a> {
     /// Whether it holds none.
     pub fn is_empty(&self) -> bool {
         self.len == 0
-    }
-
-    /// Its items when they are numbers of four bytes, as brokers are.
-    pub fn numbers(&self) -> Option<impl Iterator<Item = i32> + use<'a>> {
-        matches!(self.item, Type::Int32).then(|| self.fixed().map(|item| i32::from_be_bytes(*item)))
-    }
-
-    /// Its items when they are ids.
-    pub fn ids(&self) -> Option<impl Iterator<Item = Uuid> + use<'a>> {
-        matches!(self.item, Type::Uuid).then(|| self.fixed().map(|item| Uuid(*item)))
-    }
-
-    fn fixed<const N: usize>(&self) -> impl Iterator<Item = &'a [u8; N]> + use<'a, N> {
-        let (items, _) = self.value.get(self.start..).unwrap_or_default().as_chunks();
-        items.iter().take(self.len())
     }
 
     /// The items in order, with their bytes in the value of the record.

@@ -85,11 +85,12 @@ impl<'a> Frame<'a> {
             let (api_key, version) = (i16::from(api_key), i16::from(version));
             return Ok(Self { frame_version: 1, api_key, version, body, body_at: 3 });
         }
-        Self::parse_long(value)
+        let (api_key, version, body_at) = Self::parse_long(value)?;
+        Ok(Self { frame_version: 1, api_key, version, body: value.get(body_at..).unwrap_or_default(), body_at })
     }
 
     #[cold]
-    fn parse_long(value: &'a [u8]) -> Result<Self, FrameFault> {
+    fn parse_long(value: &'a [u8]) -> Result<(i16, i16, usize), FrameFault> {
         let mut cursor = Cursor::new(value);
         let mut number = |part| {
             let n = cursor.uvarint().map_err(|fault| FrameFault::Malformed(part, fault))?;
@@ -102,8 +103,7 @@ impl<'a> Frame<'a> {
         }
         let api_key = number(FramePart::ApiKey)?;
         let version = number(FramePart::Version)?;
-        let (body, body_at) = (cursor.rest(), cursor.position());
-        Ok(Self { frame_version: 1, api_key, version, body, body_at })
+        Ok((api_key, version, cursor.position()))
     }
 }
 

@@ -1,8 +1,8 @@
 //! Records as JSON: compact, in schema order, fields of other versions left out.
 // Kafka: the generated JsonConverters and MetadataRecordSerde through DumpLogSegments.
 
-use super::dynamic::{Decoded, List, Struct, Value, is_default};
-use crate::schema::{Field, Type};
+use super::dynamic::{Decoded, List, Struct, Value};
+use crate::schema::{Field, Record};
 use crate::text::{Append, Base64, JavaDouble};
 
 /// Which fields are not shown: given a struct and the index of a field of its schema.
@@ -24,8 +24,7 @@ pub struct Json {
 impl Json {
     /// A metadata record: `{"type":"TOPIC_RECORD","version":0,"data":{...}}`.
     pub fn record(self, record: &Decoded<'_>, out: &mut String) {
-        out.add("{\"type\":\"").add(record.schema.kafka_name());
-        out.add("\",\"version\":").number(record.frame.version).add(",\"data\":");
+        begin_record(record.schema, record.frame.version, out);
         self.fields(&record.data, out);
         out.push('}');
     }
@@ -33,30 +32,17 @@ impl Json {
     /// The fields of a record: `{"name":"orders","topicId":"..."}`.
     pub fn fields(self, data: &Struct<'_>, out: &mut String) {
         out.push('{');
-        data.each(|index, field, at| {
-            let may_be_left_out = !self.exact && field.is_tagged(data.version());
-            match (&field.kind, self.hide) {
-                // Most fields are of these types, and to make a value of each would take longer than to write it.
-                (Type::Int32, None) if !may_be_left_out => _ = key(out, field).number(at.i32()?),
-                (Type::Uuid, None) if !may_be_left_out => _ = key(out, field).add("\"").id(at.uuid()?).add("\""),
-                (Type::Array(item), None) if !may_be_left_out => match data.read_list(item, at)? {
-                    Some(list) => self.list(&list, key(out, field)),
-                    None => _ = key(out, field).add("null"),
-                },
-                (_, hide) => {
-                    let value = data.read(field, at)?;
-                    if may_be_left_out && is_default(field, value) {
-                        return Ok(());
-                    }
-                    // That something is null tells no secret.
-                    match hide.is_some_and(|hides| !matches!(value, Value::Null) && hides(data, index)) {
-                        true => _ = key(out, field).add("\"").add(REDACTED).add("\""),
-                        false => self.value(value, key(out, field)),
-                    }
-                }
+        for view in data.fields() {
+            let Some(value) = view.value.present() else { continue };
+            if !self.exact && view.field.is_tagged(data.version()) && view.is_default() {
+                continue;
             }
-            Ok(())
-        });
+            // That a value is null is no secret.
+            match self.hide.is_some_and(|hides| !matches!(value, Value::Null) && hides(data, view.index)) {
+                true => _ = key(out, view.field).add("\"").add(REDACTED).add("\""),
+                false => self.value(value, key(out, view.field)),
+            }
+        }
         out.push('}');
     }
 
@@ -88,21 +74,16 @@ impl Json {
 
     fn list(self, list: &List<'_>, out: &mut String) {
         out.push('[');
-        let from = out.len();
-        if let Some(numbers) = list.numbers() {
-            numbers.for_each(|number| _ = out.number(number).add(","));
-        } else if let Some(ids) = list.ids() {
-            ids.for_each(|id| _ = out.add("\"").id(id).add("\","));
-        } else {
-            for (item, _) in list.iter() {
-                self.value(item, out);
-                out.push(',');
-            }
+        for (n, (item, _)) in list.iter().enumerate() {
+            self.value(item, out.add(if n > 0 { "," } else { "" }));
         }
-        // The last comma.
-        out.truncate(out.len().saturating_sub(1).max(from));
         out.push(']');
     }
+}
+
+/// Adds what comes before the fields of a record in Kafka's JSON.
+pub fn begin_record(schema: &Record, version: i16, out: &mut String) {
+    out.add("{\"type\":\"").add(schema.kafka_name()).add("\",\"version\":").number(version).add(",\"data\":");
 }
 
 /// Adds the key of a field. Before the first one there is no comma.

@@ -17,6 +17,7 @@ mod java_utf8;
 pub mod json;
 mod owned;
 pub mod pieces;
+mod plan;
 mod tags;
 mod value;
 
@@ -30,6 +31,7 @@ pub use frame::{Frame, FrameFault, FramePart};
 pub use generated::control::*;
 pub use generated::metadata::*;
 pub use owned::{Fields, Owned, fields};
+pub use plan::Plan;
 pub use tags::Tags;
 pub use value::{Array, Field, Items, MAX_STRING, Oddity, Spans, Text, Wire};
 
@@ -83,35 +85,29 @@ pub fn read_with<'a, S: Spans>(value: &'a [u8], spans: &mut S) -> Result<Reading
     MetadataRecord::read(frame, value, spans)
 }
 
-/// Hands on a PartitionRecord with the version of its layout, as [`read`] gives it. Nothing for any other value, and for
-/// one with tagged fields or bytes that the layout does not know. Of millions nearly all are read by this: they are never
-/// moved, and fields that nobody looks at are not even stored.
+/// A PartitionRecord and its version, as [`read`] gives them. `None` for any other value, and for one with tagged fields or
+/// bytes that the layout does not know. It is always inlined, so that fields which nobody looks at are not even stored.
 #[inline(always)]
-pub fn read_partition<'a, T>(value: &'a [u8], take: impl FnOnce(i16, &PartitionRecord<'a>) -> T) -> Option<T> {
-    read_only(value, PartitionRecord::API_KEY, PartitionRecord::HIGHEST_VERSION, take)
+pub fn read_partition(value: &[u8]) -> Option<(i16, PartitionRecord<'_>)> {
+    read_only(value, PartitionRecord::API_KEY, PartitionRecord::HIGHEST_VERSION)
 }
 
 /// The same for a PartitionChangeRecord.
 #[inline(always)]
-pub fn read_change<'a, T>(value: &'a [u8], take: impl FnOnce(i16, &PartitionChangeRecord<'a>) -> T) -> Option<T> {
-    read_only(value, PartitionChangeRecord::API_KEY, PartitionChangeRecord::HIGHEST_VERSION, take)
+pub fn read_change(value: &[u8]) -> Option<(i16, PartitionChangeRecord<'_>)> {
+    read_only(value, PartitionChangeRecord::API_KEY, PartitionChangeRecord::HIGHEST_VERSION)
 }
 
 #[inline(always)]
-fn read_only<'a, R: Wire<'a>, T>(
-    value: &'a [u8],
-    api_key: i16,
-    highest: i16,
-    take: impl FnOnce(i16, &R) -> T,
-) -> Option<T> {
+fn read_only<'a, R: Wire<'a>>(value: &'a [u8], api_key: i16, highest: i16) -> Option<(i16, R)> {
     let frame = Frame::parse(value).ok()?;
     if frame.api_key != api_key || !(0..=highest).contains(&frame.version) {
         return None;
     }
     let mut cursor = Cursor::at(value, frame.body_at);
     let mut spans = Counting { inner: &mut (), unknown: 0 };
-    match &R::read(&mut cursor, frame.version, &mut spans) {
-        Ok(record) if spans.unknown == 0 && cursor.left() == 0 => Some(take(frame.version, record)),
+    match R::read(&mut cursor, frame.version, &mut spans) {
+        Ok(record) if spans.unknown == 0 && cursor.left() == 0 => Some((frame.version, record)),
         _ => None,
     }
 }
@@ -191,7 +187,7 @@ mod tests {
     #[test]
     fn a_partition_alone_is_that_of_the_whole_reading_or_none() {
         fn alone(value: &[u8]) -> Option<(i16, PartitionRecord<'_>)> {
-            read_partition(value, |version, record| (version, *record))
+            read_partition(value)
         }
         for version in 0..=PartitionRecord::HIGHEST_VERSION {
             let whole =
@@ -212,11 +208,11 @@ mod tests {
             assert_eq!(alone(&value), None);
         }
         let change = record("PartitionChangeRecord", 0).to_bytes().unwrap();
-        assert_eq!(read_partition(&change, |_, _| ()), None);
+        assert_eq!(read_partition(&change), None);
         let MetadataRecord::PartitionChange(whole) = read(&change).unwrap().record else {
             panic!("apiKey 5 is a partition change");
         };
-        assert_eq!(read_change(&change, |version, record| (version, *record)), Some((0, whole)));
+        assert_eq!(read_change(&change), Some((0, whole)));
     }
 
     // The vectors of format.md 4.4 were read by Kafka.

@@ -132,6 +132,7 @@ impl TagWalk {
 impl<'a> Tag<'a> {
     /// Reads the value, which must fill the announced size.
     // Kafka: the generated readers pass over the size of a known tag and read by its type.
+    #[inline(always)]
     pub(super) fn read<T: Wire<'a>, S: Spans>(mut self, version: i16, spans: &mut S, name: &'static str) -> Read<T> {
         let (at, size) = (self.value.position(), self.value.left());
         let value = match field(&mut self.value, version, spans, name) {
@@ -149,6 +150,7 @@ impl<'a> Tag<'a> {
         Ok(value)
     }
 
+    #[inline]
     fn wrong_size(&self, at: usize, size: usize, used: u64) -> Malformed {
         let size = u32::try_from(size).unwrap_or(u32::MAX);
         Malformed { at, what: Fault::TagSize { tag: self.number, size, used } }
@@ -156,6 +158,7 @@ impl<'a> Tag<'a> {
 
     /// A tag that the schema knows, at a version without it.
     // Kafka: the generated readers refuse the record then.
+    #[inline]
     pub(super) fn not_in_version(&self) -> Malformed {
         self.value.fault(Fault::TagNotInVersion(self.number))
     }

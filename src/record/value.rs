@@ -315,6 +315,7 @@ impl<'a, T: Wire<'a>> Array<'a, T> {
     }
 
     /// The item at an index; in constant time for numbers and ids.
+    #[inline]
     pub fn get(&self, index: usize) -> Option<T> {
         if index >= self.len() {
             return None;
@@ -327,6 +328,7 @@ impl<'a, T: Wire<'a>> Array<'a, T> {
     }
 
     /// The first item.
+    #[inline]
     pub fn first(&self) -> Option<T> {
         self.get(0)
     }

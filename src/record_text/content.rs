@@ -27,6 +27,8 @@ impl<'l> Content<'l> {
         if batch.header().is_control() {
             let key = record.key().unwrap_or_default();
             Self::Control(record::read_control_with(key, value, &mut ()))
+        } else if batch.log().has_only_built_in_schemas() {
+            Self::Data(record::read(value))
         } else {
             match DecodedRecord::of(batch.log(), record) {
                 DecodedRecord::Typed(reading) => Self::Data(Ok(reading)),

@@ -6,27 +6,48 @@ use crate::ids::{Timestamp, Uuid};
 /// Adds to a text without the detour of `write!`, which is felt where there are millions of lines.
 pub trait Append {
     fn add(&mut self, text: &str) -> &mut Self;
-    fn number(&mut self, number: impl itoa::Integer + TryInto<u8> + Copy) -> &mut Self;
+    fn number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self;
     fn id(&mut self, id: Uuid) -> &mut Self;
     /// As [`Rfc3339`] has it.
     fn time(&mut self, time: Timestamp) -> &mut Self;
 }
 
+/// A number from 0 to 2047, as most ids and epochs are, padded to four characters, and the count of its digits.
+#[inline(always)]
+pub fn small_number(number: impl TryInto<usize>) -> Option<(&'static str, usize)> {
+    const COUNT: usize = 2048;
+    const fn digits(n: usize) -> usize {
+        1 + (n >= 10) as usize + (n >= 100) as usize + (n >= 1000) as usize
+    }
+    const TABLE: [u8; 4 * COUNT] = {
+        let (mut table, mut at) = ([b' '; 4 * COUNT], 0);
+        while at < table.len() {
+            if let Some(power) = digits(at / 4).checked_sub(at % 4 + 1) {
+                table[at] = b'0' + (at / 4 / 10usize.pow(power as u32) % 10) as u8;
+            }
+            at += 1;
+        }
+        table
+    };
+    const TEXT: Result<&str, std::str::Utf8Error> = str::from_utf8(&TABLE);
+    let n = number.try_into().ok().filter(|n| *n < COUNT)?;
+    Some((TEXT.ok()?.get(4 * n..4 * n + 4)?, digits(n)))
+}
+
 impl Append for String {
+    #[inline]
     fn add(&mut self, text: &str) -> &mut Self {
         self.push_str(text);
         self
     }
 
-    fn number(&mut self, number: impl itoa::Integer + TryInto<u8> + Copy) -> &mut Self {
-        // Ids of brokers and epochs are small.
-        let Ok(small @ 0..100) = number.try_into() else {
+    #[inline]
+    fn number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self {
+        let Some((padded, digits)) = small_number(number) else {
             return self.add(itoa::Buffer::new().format(number));
         };
-        if small >= 10 {
-            self.push(char::from(b'0' + small / 10));
-        }
-        self.push(char::from(b'0' + small % 10));
+        let end = self.len() + digits;
+        self.add(padded).truncate(end);
         self
     }
 
@@ -39,5 +60,12 @@ impl Append for String {
             Some(text) => self.add(text),
             None => self.add(&Rfc3339(time).to_string()),
         }
+    }
+}
+
+#[test]
+fn numbers_are_written_as_the_standard_library_writes_them() {
+    for number in (-20..3000).chain([i64::MIN, i64::MAX]) {
+        assert_eq!(*String::from("é").number(number), format!("é{number}"));
     }
 }

@@ -1,6 +1,7 @@
 //! What stands beside a name at a glance: how many there are, and a sign where something needs eyes.
 
 use super::{Node, TopicsBy, Tree};
+use crate::image::Standing;
 use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, PartitionSums, QuorumKind, TransactionEnd};
 use crate::kafka::levels;
 use crate::model::{Id, Kind, Object, Part, Value};
@@ -166,13 +167,10 @@ impl Tree<'_> {
                     None => Note::default(),
                 }
             }
-            Part::Broker(broker) if matches!(object.id(), Id::Broker(_)) => {
-                match (broker.fenced, broker.in_controlled_shutdown) {
-                    (true, _) => Note::signed(Sign::Warning, "fenced"),
-                    (false, true) => Note::signed(Sign::Warning, "in controlled shutdown"),
-                    (false, false) => Note::default(),
-                }
-            }
+            Part::Broker(broker) if matches!(object.id(), Id::Broker(_)) => match broker.standing() {
+                Standing::Active => Note::default(),
+                standing => Note::signed(Sign::Warning, standing.words()),
+            },
             Part::Problem(problem) => Note {
                 sign: Sign::of(problem.severity),
                 words: format!("{}: {}", problem.code.as_str(), problem.summary),

@@ -147,7 +147,7 @@ impl Of<'_> {
         writeln!(
             out,
             "impl<'a> Wire<'a> for {name}<'a> {{
-                #[inline]
+                #[inline(always)]
                 fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {{
                     Self::decode(cursor, layout, spans)
                 }}

@@ -12,9 +12,10 @@ pub(super) const RULE: Rule = Rule {
              kafka-reassign-partitions.sh sets the replicas again.",
     kafka: "ReplicationControlManager, Replicas.validate, Replicas.validateIsr",
     check: Check::Partitions {
-        breaks: |case| faults(case).next().is_some(),
+        breaks: |case| faults(case).iter().any(|(is_broken, _)| *is_broken),
         tell: |case| {
-            let faults: Vec<&str> = faults(case).collect();
+            let faults: Vec<&str> =
+                faults(case).into_iter().filter_map(|(is_broken, what)| is_broken.then_some(what)).collect();
             (case.partition.last(), faults.join("; "))
         },
         parts: &[],
@@ -22,7 +23,8 @@ pub(super) const RULE: Rule = Rule {
 };
 
 /// What is wrong with its lists.
-fn faults(case: &Case<'_>) -> impl Iterator<Item = &'static str> {
+#[inline(always)]
+fn faults(case: &Case<'_>) -> [(bool, &'static str); 12] {
     let view = &case.view;
     let leader = case.partition.leader().0;
     let (replicas, isr) = (view.replicas, view.isr);
@@ -42,6 +44,4 @@ fn faults(case: &Case<'_>) -> impl Iterator<Item = &'static str> {
         (!among_replicas.has_all(view.adding), "an adding replica that is not in the replica list"),
         (!among_replicas.has_all(view.removing), "a removing replica that is not in the replica list"),
     ]
-    .into_iter()
-    .filter_map(|(broken, what)| broken.then_some(what))
 }

@@ -2,7 +2,7 @@ use crate::audit::{Check, Context, Rule, Violations};
 use crate::image::Topic;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 pub(super) const RULE: Rule = Rule {
@@ -18,13 +18,14 @@ pub(super) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let topics = context.image().topics();
-    // Only a name with one of both can collide.
-    let suspect = |name: &Arc<str>| name.contains(['.', '_']);
-    let mut unified: BTreeMap<String, Vec<&Arc<Topic>>> = BTreeMap::new();
-    for (name, topic) in topics.named().filter(|(name, _)| suspect(name)) {
-        unified.entry(name.replace('.', "_")).or_default().push(topic);
+    // Of names that collide at least one has an underscore, and they are the same with dots for underscores.
+    let mut unified: HashMap<String, Vec<&Arc<Topic>>> = HashMap::new();
+    for topic in topics.iter().filter(|topic| topic.name().contains('_') && topics.is_named(topic)) {
+        let dotted = unified.entry(topic.name().replace('_', "."));
+        dotted.or_insert_with_key(|name| Vec::from_iter(topics.by_name(name))).push(topic);
     }
-    for mut alike in unified.into_values().filter(|alike| alike.len() > 1) {
+    let colliding: BTreeMap<_, _> = unified.into_iter().filter(|(_, alike)| alike.len() > 1).collect();
+    for mut alike in colliding.into_values() {
         alike.sort_by(|a, b| a.name().cmp(b.name()));
         let first = alike.first().map(|topic| Arc::clone(topic.name()));
         for topic in alike.iter().skip(1) {

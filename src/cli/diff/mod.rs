@@ -150,7 +150,8 @@ pub(crate) fn run(args: &DiffArgs, common: &Common, console: &mut Console<'_>) -
     if args.risk && args.format == DiffFormat::Commands {
         return Err(usage("--risk cannot be used with --format commands, which has its own order"));
     }
-    let mut inputs = open(args, common)?;
+    // The process ends after the answer, and freeing millions of partitions takes a while.
+    let mut inputs = std::mem::ManuallyDrop::new(open(args, common)?);
     let is_exact = args.all || selection.only.contains(&Word::Image);
     selection.by_name =
         args.paths.len() == 2 && !is_exact && are_of_two_clusters(inputs.0.state.image(), inputs.1.state.image());

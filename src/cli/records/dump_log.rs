@@ -4,6 +4,7 @@
 //! [`OURS`]; no line of Kafka's begins so.
 // Kafka: DumpLogSegments.
 
+use super::jsonl::Repeats;
 use super::walk::Form;
 use crate::cli::follow::cut_words;
 use crate::ids::Offset;
@@ -11,8 +12,8 @@ use crate::log::{
     Batch, Codec, Diverged, FileKind, LogFile, Record, RecordFault, RecordProblem, TimestampType, legacy,
 };
 use crate::problem::Problem;
-use crate::record::json::Json;
-use crate::record::{ControlFault, ControlRecord, Text, dynamic};
+use crate::record::json::{Json, begin_record};
+use crate::record::{ControlFault, ControlRecord, Frame, Plan, Text, dynamic};
 use crate::record_text::{Step, secrecy};
 use crate::schema::Schemas;
 use crate::text::{Append as _, Escaped, escape};
@@ -65,6 +66,16 @@ impl DumpLog {
     fn data(&self, batch: &Batch<'_>, offset: Offset, value: Option<&[u8]>, out: &mut String) {
         let value = value.unwrap_or_default();
         out.push_str(" payload: ");
+        if let Ok(frame) = Frame::parse(value)
+            && let Some(plan) = Plan::of(&frame)
+        {
+            let before = out.len();
+            begin_record(plan.schema, plan.version, out);
+            match plan.write(frame.body, out) {
+                Some(_) => return out.push_str("}\n"),
+                None => out.truncate(before),
+            }
+        }
         match crate::record::decode_as_kafka(Schemas::builtin(), value) {
             Ok(record) => {
                 let key = record.frame.api_key;
@@ -234,7 +245,7 @@ impl Form for DumpLog {
         }
     }
 
-    fn record(&self, step: &Step<'_, '_>, out: &mut String) {
+    fn record(&self, step: &Step<'_, '_>, _: &mut Repeats, out: &mut String) {
         let (batch, record) = (step.batch, step.record);
         out.add("| offset: ").number(record.offset().0).add(" ").add(time_type(batch));
         out.add(": ").number(record.timestamp().0).add(" keySize: ").number(length(record.key()));

@@ -9,13 +9,12 @@ use crate::model::{Fields, problem_fields};
 use crate::problem::Problem;
 use crate::record::dynamic::{self, Struct, Value};
 use crate::record::json::{Hide, Json, add_string};
-use crate::record::{ControlReading, ControlRecord, Frame, Reading, Text, Unread};
+use crate::record::{ControlReading, ControlRecord, Frame, Plan, Reading, Text, Unread};
 use crate::record_text::secrecy::{self, REDACTED, hides};
 use crate::record_text::{Content, Step, tags};
-use crate::schema::Schemas;
+use crate::schema::{self, Schemas};
 use crate::text::Append as _;
 use std::fmt::Display;
-use std::sync::OnceLock;
 
 /// Writes lines of JSON.
 pub(super) struct JsonLines {
@@ -23,37 +22,35 @@ pub(super) struct JsonLines {
     raw: bool,
     /// The path of the file at hand, as JSON.
     file: String,
-    absent: Absent,
-}
-
-/// What is said of the fields that a record does not hold, where it has no tagged ones: the same for all of a type and
-/// version, of which there may be millions.
-struct Absent(Vec<OnceLock<String>>);
-
-impl Absent {
-    const TYPES: i16 = 32;
-    const VERSIONS: i16 = 8;
-
-    fn of(&self, frame: &Frame<'_>, data: &Struct<'_>, out: &mut String) {
-        let is_usual = frame.api_key < Self::TYPES && frame.version < Self::VERSIONS && !data.has_tags();
-        let place = frame.api_key.saturating_mul(Self::VERSIONS).saturating_add(frame.version);
-        match usize::try_from(place).ok().and_then(|place| self.0.get(place)) {
-            Some(known) if is_usual => {
-                out.push_str(known.get_or_init(|| {
-                    let mut text = String::new();
-                    absent(data, &mut text);
-                    text
-                }));
-            }
-            _ => absent(data, out),
-        }
-    }
 }
 
 impl JsonLines {
     pub(super) fn new(reveal: bool, raw: bool) -> Self {
-        let absent = (0..Absent::TYPES.saturating_mul(Absent::VERSIONS)).map(|_| OnceLock::new());
-        Self { reveal, raw, file: String::new(), absent: Absent(absent.collect()) }
+        Self { reveal, raw, file: String::new() }
+    }
+}
+
+/// Parts of the line before, which the next line of the same batch mostly repeats.
+#[derive(Default)]
+pub(super) struct Repeats {
+    /// From the epoch to the version, by timestamp, apiKey and version.
+    head: Memo<(Timestamp, i16, i16)>,
+    /// The fields that a record does not hold, by apiKey, version and tags.
+    absent: Memo<(i16, i16, u32)>,
+}
+
+#[derive(Default)]
+struct Memo<K>(Option<K>, String);
+
+impl<K: PartialEq> Memo<K> {
+    /// The text for a key, written unless the key is that of the last call.
+    fn text(&mut self, key: Option<K>, write: impl FnOnce(&mut String)) -> &str {
+        if key.is_none() || key != self.0 {
+            self.1.clear();
+            write(&mut self.1);
+            self.0 = key;
+        }
+        &self.1
     }
 }
 
@@ -102,8 +99,8 @@ impl Form for JsonLines {
         out.push_str("}\n");
     }
 
-    fn record(&self, step: &Step<'_, '_>, out: &mut String) {
-        Line { step, reveal: self.reveal, absent: &self.absent }.write(&self.file, out);
+    fn record(&self, step: &Step<'_, '_>, repeats: &mut Repeats, out: &mut String) {
+        Line { step, reveal: self.reveal }.write(&self.file, repeats, out);
         if self.raw {
             raw::record_json(step, self.reveal, out);
         }
@@ -158,7 +155,6 @@ fn add_bool(out: &mut String, key: &str, value: bool) {
 struct Line<'s, 'w, 'l> {
     step: &'s Step<'w, 'l>,
     reveal: bool,
-    absent: &'s Absent,
 }
 
 fn control_name(reading: &ControlReading<'_>) -> Option<&'static str> {
@@ -175,8 +171,8 @@ fn control_name(reading: &ControlReading<'_>) -> Option<&'static str> {
 }
 
 impl Line<'_, '_, '_> {
-    fn write(&self, file: &str, out: &mut String) {
-        let Step { batch, record, content, about, within, offset, time, .. } = self.step;
+    fn write(&self, file: &str, repeats: &mut Repeats, out: &mut String) {
+        let Step { batch, record, content, about, within, offset, .. } = self.step;
         let position = if batch.is_inflated() { batch.position() } else { record.reference().position() };
         let value = record.value().unwrap_or_default();
         let frame = Frame::parse(value).ok();
@@ -189,12 +185,52 @@ impl Line<'_, '_, '_> {
                 Content::Given(given) => given.decoded().is_none_or(|decoded| secrecy::hides_given(trusted, decoded)),
                 Content::Control(_) => false,
             };
+        out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").number(position.0);
+        out.add(",\"offset\":").number(offset.0).add(",\"offsetInFile\":").number(record.offset().0);
+        let alike = frame.filter(|_| !is_control).map(|frame| (record.timestamp(), frame.api_key, frame.version));
+        out.push_str(repeats.head.text(alike, |out| self.head(frame, out)));
+        let object = about.query();
+        if !hidden && !object.is_empty() {
+            add_string(out.add(",\"object\":"), &object);
+        }
+        if let Some(within) = within {
+            out.push_str(",\"transaction\":{\"name\":");
+            match &within.name {
+                Some(name) => add_string(out, name),
+                None => out.push_str("null"),
+            }
+            out.add(",\"state\":\"").add(within.fate.word()).add("\"}");
+        }
+        self.frame(out, is_control);
+        if let Content::Data(Ok(Reading { frame, .. })) = content
+            && let Some(plan) = Plan::of(frame)
+        {
+            let before = out.len();
+            if let Some(tags) = plan.write(frame.body, out.add(",\"data\":")) {
+                let write = |out: &mut String| absent(&plan.schema.layout, plan.version, tags, out);
+                return out.push_str(repeats.absent.text(Some((frame.api_key, frame.version, tags)), write));
+            }
+            out.truncate(before);
+        }
+        match content {
+            Content::Data(content) => self.data(out, content, value, key, hidden),
+            Content::Given(given) => self.given(out, given, hidden),
+            Content::Control(Ok(reading)) => self.control(out, reading, value),
+            Content::Control(Err(fault)) => {
+                add_string(out.add(",\"fault\":"), &fault.to_string());
+                self.value(out, self.hides_control_bytes());
+            }
+        }
+    }
+
+    /// From the epoch to the version.
+    fn head(&self, frame: Option<Frame<'_>>, out: &mut String) {
+        let Step { batch, record, content, time, .. } = self.step;
+        let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header().is_control());
         let epoch = match batch.file().kind().epoch() {
             Some(epoch) if batch.in_checkpoint() => epoch,
             _ => batch.header().epoch,
         };
-        out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").number(position.0);
-        out.add(",\"offset\":").number(offset.0).add(",\"offsetInFile\":").number(record.offset().0);
         out.add(",\"epoch\":").number(epoch.0).add(",\"time\":");
         add_time(out, *time);
         out.add(",\"timestamp\":").number(record.timestamp().0);
@@ -219,28 +255,6 @@ impl Line<'_, '_, '_> {
         add_number(out, code, number);
         if !is_control {
             add_number(out, ",\"version\":", frame.map(|frame| frame.version));
-        }
-        let object = about.query();
-        if !hidden && !object.is_empty() {
-            add_string(out.add(",\"object\":"), &object);
-        }
-        if let Some(within) = within {
-            out.push_str(",\"transaction\":{\"name\":");
-            match &within.name {
-                Some(name) => add_string(out, name),
-                None => out.push_str("null"),
-            }
-            out.add(",\"state\":\"").add(within.fate.word()).add("\"}");
-        }
-        self.frame(out, is_control);
-        match content {
-            Content::Data(content) => self.data(out, content, value, key, hidden),
-            Content::Given(given) => self.given(out, given, hidden),
-            Content::Control(Ok(reading)) => self.control(out, reading, value),
-            Content::Control(Err(fault)) => {
-                add_string(out.add(",\"fault\":"), &fault.to_string());
-                self.value(out, self.hides_control_bytes());
-            }
         }
     }
 
@@ -317,7 +331,7 @@ impl Line<'_, '_, '_> {
             Ok(record) => {
                 let hide = secrecy::hiding(self.reveal, record.frame.api_key);
                 Json { exact: true, hide }.fields(&record.data, out.add(",\"data\":"));
-                self.absent.of(&record.frame, &record.data, out);
+                absent(record.data.layout(), record.data.version(), record.data.known_tags(), out);
                 if !matches!(content, Ok(reading) if reading.unknown_tags == 0) {
                     unknown_tags(&record.data, hides_bytes, out);
                 }
@@ -392,22 +406,23 @@ const SHOWN: Json = Json { exact: true, hide: None };
 
 fn fields(out: &mut String, data: &Struct<'_>, hide: Option<Hide>, hides_bytes: bool) {
     Json { exact: true, hide }.fields(data, out.add(",\"data\":"));
-    absent(data, out);
+    absent(data.layout(), data.version(), data.known_tags(), out);
     unknown_tags(data, hides_bytes, out);
 }
 
 /// The fields that a record does not hold: those left out, with what that means, and those of other versions.
-fn absent(data: &Struct<'_>, out: &mut String) {
+fn absent(layout: &schema::Struct, version: i16, tags: u32, out: &mut String) {
     let mut joint = ",\"defaults\":{\"";
-    for (field, value) in data.left_out() {
+    let is_left_out = |tag| tags.checked_shr(tag).unwrap_or(0) & 1 == 0;
+    for field in layout.fields.iter().filter(|field| field.is_tagged(version) && field.tag.is_none_or(is_left_out)) {
         out.add(joint).add(&field.json_name).add("\":");
         joint = ",\"";
         // What the schema says is no secret.
-        SHOWN.value(value, out);
+        SHOWN.value(dynamic::default(field), out);
     }
     out.push_str(if joint == ",\"" { "}" } else { "" });
     let mut joint = ",\"notInVersion\":[\"";
-    for field in data.layout().fields.iter().filter(|field| !field.versions.contains(data.version())) {
+    for field in layout.fields.iter().filter(|field| !field.versions.contains(version)) {
         out.add(joint).add(&field.json_name).add("\"");
         joint = ",\"";
     }

@@ -1,5 +1,6 @@
 //! `--format text`: a line a batch and a line a record, for people.
 
+use super::jsonl::Repeats;
 use super::raw;
 use super::walk::Form;
 use crate::cli::console::{Paint, Tone};
@@ -138,7 +139,7 @@ impl Form for Text {
         }
     }
 
-    fn record(&self, step: &Step<'_, '_>, out: &mut String) {
+    fn record(&self, step: &Step<'_, '_>, _: &mut Repeats, out: &mut String) {
         let last = step.batch.header().last_offset().to_string();
         let mark = match (step.batch.is_trusted(), step.batch.counts()) {
             (true, true) => " ",

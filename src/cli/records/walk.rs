@@ -1,6 +1,7 @@
 //! The walk over the batches and records of a log that every form of output shares: what is read, which
 //! of it is wanted, and what was found on the way.
 
+use super::jsonl::Repeats;
 use super::select::Selection;
 use crate::error::Place;
 use crate::ids::{Offset, Timestamp};
@@ -30,7 +31,7 @@ pub(super) trait Form: Sync {
     /// A batch begins that has something to show.
     fn batch(&mut self, batch: &Batch<'_>, out: &mut String);
     /// The line of a record. Many threads write them, so that nothing may depend on the one before.
-    fn record(&self, step: &Step<'_, '_>, out: &mut String);
+    fn record(&self, step: &Step<'_, '_>, repeats: &mut Repeats, out: &mut String);
     /// Whether a record has no line of its own, and is counted with others like it.
     fn is_counted(&self, _: &Step<'_, '_>) -> bool {
         false
@@ -60,7 +61,7 @@ pub(super) struct Printer<'o> {
 
 impl Printer<'_> {
     pub(super) fn say(&mut self, tell: impl FnOnce(&mut dyn Form, &mut String)) -> io::Result<()> {
-        let mut text = String::with_capacity(512);
+        let mut text = String::new();
         tell(&mut *self.form, &mut text);
         self.out.write_all(text.as_bytes())
     }
@@ -148,8 +149,8 @@ fn tail<'l>(log: &'l Log, file: &LogFile) -> &'l [u8] {
     bytes.get(tail).unwrap_or_default()
 }
 
-/// A record, and the transaction that it stands in.
-type Framed<'l> = (Record<'l>, Option<usize>);
+/// Where a record is in its batch (byte and index), and the transaction that it is in.
+type Framed = ((usize, u32), Option<usize>);
 
 struct Walk<'w, 'l, 'o> {
     names: TopicNames<'l>,
@@ -159,6 +160,8 @@ struct Walk<'w, 'l, 'o> {
     selection: &'w Selection,
     to: &'w mut Printer<'o>,
     walked: Walked,
+    /// Buffers that were printed, to be used again.
+    spare: Vec<String>,
 }
 
 impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
@@ -168,7 +171,16 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         transactions: &'w Transactions,
         to: &'w mut Printer<'o>,
     ) -> Self {
-        Self { names, transactions, next_transaction: 0, within: None, selection, to, walked: Walked::default() }
+        Self {
+            names,
+            transactions,
+            next_transaction: 0,
+            within: None,
+            selection,
+            to,
+            walked: Walked::default(),
+            spare: Vec::new(),
+        }
     }
 
     /// Stands in the transaction that was open before the first batch.
@@ -208,13 +220,14 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         if begun {
             self.to.say(|form, out| form.batch(batch, out))?;
         }
-        let (mut some, mut size): (Vec<Framed<'l>>, u64) = (Vec::new(), 0);
-        for record in batch.records() {
+        let (mut some, mut size): (Vec<Framed>, u64) = (Vec::new(), 0);
+        let mut records = batch.records();
+        while let (at, Some(record)) = (records.next_at(), records.next()) {
             match record {
                 Ok(record) => {
                     self.learn(batch, &record);
                     let within = self.enter(&record);
-                    some.push((record, within));
+                    some.push((at, within));
                     size = size.saturating_add(record.length().into());
                     if some.len() == AT_ONCE || size >= BYTES_AT_ONCE {
                         self.records(batch, &some, &mut begun)?;
@@ -240,7 +253,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
     }
 
     /// Prints records of a batch, of which something may be printed already.
-    fn records(&mut self, batch: &Batch<'l>, some: &[Framed<'l>], begun: &mut bool) -> io::Result<()> {
+    fn records(&mut self, batch: &Batch<'l>, some: &[Framed], begun: &mut bool) -> io::Result<()> {
         let teller = Teller {
             form: &*self.to.form,
             names: &self.names,
@@ -249,8 +262,12 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         };
         // Control records are few, and one thread tells them in their order.
         let told: Vec<Told> = match some.len() <= CHUNK || batch.header().is_control() {
-            true => vec![teller.tell(batch, some)],
-            false => some.par_chunks(CHUNK).map(|some| teller.tell(batch, some)).collect(),
+            true => vec![teller.tell(batch, some, self.spare.pop().unwrap_or_default())],
+            false => {
+                self.spare.resize(some.len().div_ceil(CHUNK), String::new());
+                let chunks = some.par_chunks(CHUNK).zip(std::mem::take(&mut self.spare));
+                chunks.map(|(some, spare)| teller.tell(batch, some, spare)).collect()
+            }
         };
         for Told { parts, problems, shown, .. } in told {
             self.walked.problems.extend(problems);
@@ -261,9 +278,13 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
                     *begun = true;
                 }
                 match part {
-                    Part::Lines(lines) => {
+                    Part::Lines(mut lines) => {
                         self.to.say(|form, out| form.before_lines(out))?;
                         self.to.out.write_all(lines.as_bytes())?;
+                        lines.clear();
+                        lines.shrink_to(CHUNK << 11);
+                        self.spare.truncate(AT_ONCE / CHUNK);
+                        self.spare.push(lines);
                     }
                     Part::Counted(offset, time) => self.to.form.count(offset, time),
                 }
@@ -301,8 +322,9 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
 /// What some records come to.
 #[derive(Default)]
 struct Told {
-    /// Bytes that lines may take.
-    room: usize,
+    /// An empty buffer for the first lines.
+    spare: String,
+    repeats: Repeats,
     parts: Vec<Part>,
     problems: Problems,
     shown: u64,
@@ -323,14 +345,17 @@ struct Teller<'w, 'l> {
 }
 
 impl<'l> Teller<'_, 'l> {
-    fn tell(&self, batch: &Batch<'l>, some: &[Framed<'l>]) -> Told {
-        let mut told = Told { room: some.len().saturating_mul(1 << 10), ..Told::default() };
+    fn tell(&self, batch: &Batch<'l>, some: &[Framed], spare: String) -> Told {
+        let mut told = Told { spare, ..Told::default() };
         let in_checkpoint = batch.in_checkpoint().then(|| {
             let file = batch.file();
             let end = file.kind().end().map_or(Offset(-1), |end| end.plus(-1));
             (end, file.header_time())
         });
-        for (record, within) in some {
+        let (at, index) = some.first().map(|(at, _)| *at).unwrap_or_default();
+        let mut records = batch.records().from(at, index);
+        for (_, within) in some {
+            let Some(Ok(record)) = &records.next() else { break };
             let content = Content::of(batch, record);
             if batch.is_trusted() || batch.counts() {
                 let place = || {
@@ -370,11 +395,10 @@ impl Told {
         if form.is_counted(step) {
             self.parts.push(Part::Counted(step.record.offset(), step.record.timestamp()));
         } else if let Some(Part::Lines(lines)) = self.parts.last_mut() {
-            form.record(step, lines);
+            form.record(step, &mut self.repeats, lines);
         } else {
-            // To grow costs more than to write.
-            let mut lines = String::with_capacity(self.room);
-            form.record(step, &mut lines);
+            let mut lines = std::mem::take(&mut self.spare);
+            form.record(step, &mut self.repeats, &mut lines);
             self.parts.push(Part::Lines(lines));
         }
     }

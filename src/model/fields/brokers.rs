@@ -51,11 +51,7 @@ pub(in crate::model) static BROKER: &[Field] = &[
         let Part::Broker(broker) = o.part() else {
             return to.null();
         };
-        to.put(match (broker.fenced, broker.in_controlled_shutdown) {
-            (true, _) => "fenced",
-            (false, true) => "in controlled shutdown",
-            (false, false) => "active",
-        });
+        to.put(broker.standing().words());
     }),
     Field::new("fenced", T::Bool, "", "fenced: cannot lead partitions or serve clients")
         .read(|o, to| to.put(o.broker().map(|b| b.broker.fenced))),

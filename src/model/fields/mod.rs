@@ -213,6 +213,7 @@ impl Field {
     }
 
     /// Writes its value; null for a derived one when nothing is given to derive it from.
+    #[inline(always)]
     pub fn write<'a>(&self, object: &Object<'a>, derived: Option<&Derived<'a>>, to: &mut dyn Sink) {
         match self.get {
             Get::Packed(get) => to.put(object.partition().and_then(get)),

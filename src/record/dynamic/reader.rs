@@ -39,7 +39,6 @@ impl Reader {
     }
 
     /// Reads the length or count of something; 0 is null.
-    #[inline(always)]
     pub(super) fn compact_length(self, cursor: &mut Cursor<'_>) -> Read<Option<u32>> {
         let length = crate::record::value::compact_length(cursor, &mut ())?;
         // Kafka: a length that is negative as an int is null too.
@@ -55,18 +54,8 @@ impl Reader {
     ) -> Read<Struct<'a>> {
         let start = cursor.position();
         for field in &layout.fields {
-            if field.is_tagged(self.version) || !field.versions.contains(self.version) {
-                continue;
-            }
-            let at = cursor.position();
-            match (&field.kind, fixed_size(&field.kind)) {
-                (_, Some(size)) => _ = cursor.take(size)?,
-                (Type::Array(item), None) => {
-                    if self.list(item, cursor, value)?.is_none() && !field.nullable.contains(self.version) {
-                        return Err(Malformed { at, what: Fault::Null });
-                    }
-                }
-                _ => _ = self.field(field, cursor, value)?,
+            if field.versions.contains(self.version) && !field.is_tagged(self.version) {
+                self.field(field, cursor, value)?;
             }
         }
         let tags_at = cursor.position();
@@ -133,7 +122,6 @@ impl Reader {
         }
     }
 
-    #[inline(always)]
     pub(super) fn field<'a>(
         self,
         field: &'a schema::Field,
@@ -152,7 +140,6 @@ impl Reader {
     }
 
     /// Reads a value and moves past it.
-    #[inline(always)]
     pub(super) fn value<'a>(self, kind: &'a Type, cursor: &mut Cursor<'a>, value: &'a [u8]) -> Read<Value<'a>> {
         Ok(match kind {
             Type::Bool => Value::Bool(cursor.u8()? != 0),
@@ -171,8 +158,6 @@ impl Reader {
         })
     }
 
-    // What has a length is read in functions of its own, so that the rest fits in wherever it is asked for.
-    #[inline(never)]
     fn text<'a>(self, cursor: &mut Cursor<'a>) -> Read<Value<'a>> {
         let at = cursor.position();
         let Some(length) = self.compact_length(cursor)? else {
@@ -184,7 +169,6 @@ impl Reader {
         Ok(Value::Text(Text::new(cursor.take(length as usize)?)))
     }
 
-    #[inline(never)]
     fn bytes<'a>(self, cursor: &mut Cursor<'a>) -> Read<Value<'a>> {
         let Some(length) = self.compact_length(cursor)? else {
             return Ok(Value::Null);
@@ -192,7 +176,6 @@ impl Reader {
         Ok(Value::Bytes(cursor.take(length as usize)?))
     }
 
-    #[inline(always)]
     pub(super) fn list<'a>(self, item: &'a Type, cursor: &mut Cursor<'a>, value: &'a [u8]) -> Read<Option<List<'a>>> {
         let at = cursor.position();
         let Some(len) = self.compact_length(cursor)? else {
@@ -207,7 +190,6 @@ impl Reader {
     }
 
     /// Moves past the items of a list that begins at `at`, checking each.
-    #[inline(never)]
     fn items<'a>(self, len: u32, at: usize, item: &'a Type, cursor: &mut Cursor<'a>, value: &'a [u8]) -> Read<()> {
         // Nothing takes less than one byte, so that the loop ends with the bytes.
         if len as usize > cursor.left() {
@@ -220,7 +202,6 @@ impl Reader {
         Ok(())
     }
 
-    #[inline(never)]
     fn nested<'a>(self, layout: &'a schema::Struct, cursor: &mut Cursor<'a>, value: &'a [u8]) -> Read<Value<'a>> {
         // Kafka: only nested structs refuse a version that their schema does not know.
         if self.version > self.highest {
@@ -229,7 +210,6 @@ impl Reader {
         self.structure(layout, cursor, value).map(Value::Struct)
     }
 
-    #[inline]
     pub(super) fn item<'a>(self, kind: &'a Type, cursor: &mut Cursor<'a>, value: &'a [u8]) -> Read<Value<'a>> {
         let at = cursor.position();
         match self.value(kind, cursor, value)? {

@@ -42,7 +42,7 @@ impl<'a> LeaderChangeMessage<'a> {
 }
 
 impl<'a> Wire<'a> for LeaderChangeMessage<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -87,7 +87,7 @@ impl<'a> LeaderChangeVoter<'a> {
 }
 
 impl<'a> Wire<'a> for LeaderChangeVoter<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -121,7 +121,7 @@ impl<'a> SnapshotHeaderRecord<'a> {
 }
 
 impl<'a> Wire<'a> for SnapshotHeaderRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -159,7 +159,7 @@ impl<'a> SnapshotFooterRecord<'a> {
 }
 
 impl<'a> Wire<'a> for SnapshotFooterRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -200,7 +200,7 @@ impl<'a> KRaftVersionRecord<'a> {
 }
 
 impl<'a> Wire<'a> for KRaftVersionRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -241,7 +241,7 @@ impl<'a> VotersRecord<'a> {
 }
 
 impl<'a> Wire<'a> for VotersRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -288,7 +288,7 @@ impl<'a> Voter<'a> {
 }
 
 impl<'a> Wire<'a> for Voter<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -325,7 +325,7 @@ impl<'a> VoterEndpoint<'a> {
 }
 
 impl<'a> Wire<'a> for VoterEndpoint<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -359,7 +359,7 @@ impl<'a> KRaftVersionFeature<'a> {
 }
 
 impl<'a> Wire<'a> for KRaftVersionFeature<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }

@@ -97,7 +97,7 @@ impl<'a> RegisterBrokerRecord<'a> {
 }
 
 impl<'a> Wire<'a> for RegisterBrokerRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -144,7 +144,7 @@ impl<'a> BrokerEndpoint<'a> {
 }
 
 impl<'a> Wire<'a> for BrokerEndpoint<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -181,7 +181,7 @@ impl<'a> BrokerFeature<'a> {
 }
 
 impl<'a> Wire<'a> for BrokerFeature<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -215,7 +215,7 @@ impl<'a> BrokerStaticConfig<'a> {
 }
 
 impl<'a> Wire<'a> for BrokerStaticConfig<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -249,7 +249,7 @@ impl<'a> UnregisterBrokerRecord<'a> {
 }
 
 impl<'a> Wire<'a> for UnregisterBrokerRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -290,7 +290,7 @@ impl<'a> TopicRecord<'a> {
 }
 
 impl<'a> Wire<'a> for TopicRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -392,7 +392,7 @@ impl<'a> PartitionRecord<'a> {
 }
 
 impl<'a> Wire<'a> for PartitionRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -439,7 +439,7 @@ impl<'a> ConfigRecord<'a> {
 }
 
 impl<'a> Wire<'a> for ConfigRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -540,7 +540,7 @@ impl<'a> PartitionChangeRecord<'a> {
 }
 
 impl<'a> Wire<'a> for PartitionChangeRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -605,7 +605,7 @@ impl<'a> AccessControlRecord<'a> {
 }
 
 impl<'a> Wire<'a> for AccessControlRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -646,7 +646,7 @@ impl<'a> FenceBrokerRecord<'a> {
 }
 
 impl<'a> Wire<'a> for FenceBrokerRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -687,7 +687,7 @@ impl<'a> UnfenceBrokerRecord<'a> {
 }
 
 impl<'a> Wire<'a> for UnfenceBrokerRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -725,7 +725,7 @@ impl<'a> RemoveTopicRecord<'a> {
 }
 
 impl<'a> Wire<'a> for RemoveTopicRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -790,7 +790,7 @@ impl<'a> DelegationTokenRecord<'a> {
 }
 
 impl<'a> Wire<'a> for DelegationTokenRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -843,7 +843,7 @@ impl<'a> UserScramCredentialRecord<'a> {
 }
 
 impl<'a> Wire<'a> for UserScramCredentialRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -884,7 +884,7 @@ impl<'a> FeatureLevelRecord<'a> {
 }
 
 impl<'a> Wire<'a> for FeatureLevelRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -931,7 +931,7 @@ impl<'a> ClientQuotaRecord<'a> {
 }
 
 impl<'a> Wire<'a> for ClientQuotaRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -972,7 +972,7 @@ impl<'a> EntityData<'a> {
 }
 
 impl<'a> Wire<'a> for EntityData<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1009,7 +1009,7 @@ impl<'a> ProducerIdsRecord<'a> {
 }
 
 impl<'a> Wire<'a> for ProducerIdsRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1072,7 +1072,7 @@ impl<'a> BrokerRegistrationChangeRecord<'a> {
 }
 
 impl<'a> Wire<'a> for BrokerRegistrationChangeRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1141,7 +1141,7 @@ impl<'a> AccessControlEntryRecord<'a> {
 }
 
 impl<'a> Wire<'a> for AccessControlEntryRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1179,7 +1179,7 @@ impl<'a> RemoveAccessControlEntryRecord<'a> {
 }
 
 impl<'a> Wire<'a> for RemoveAccessControlEntryRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1214,7 +1214,7 @@ impl<'a> NoOpRecord<'a> {
 }
 
 impl<'a> Wire<'a> for NoOpRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1252,7 +1252,7 @@ impl<'a> ZkMigrationStateRecord<'a> {
 }
 
 impl<'a> Wire<'a> for ZkMigrationStateRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1293,7 +1293,7 @@ impl<'a> RemoveUserScramCredentialRecord<'a> {
 }
 
 impl<'a> Wire<'a> for RemoveUserScramCredentialRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1336,7 +1336,7 @@ impl<'a> BeginTransactionRecord<'a> {
 }
 
 impl<'a> Wire<'a> for BeginTransactionRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1371,7 +1371,7 @@ impl<'a> EndTransactionRecord<'a> {
 }
 
 impl<'a> Wire<'a> for EndTransactionRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1414,7 +1414,7 @@ impl<'a> AbortTransactionRecord<'a> {
 }
 
 impl<'a> Wire<'a> for AbortTransactionRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1452,7 +1452,7 @@ impl<'a> RemoveDelegationTokenRecord<'a> {
 }
 
 impl<'a> Wire<'a> for RemoveDelegationTokenRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1502,7 +1502,7 @@ impl<'a> RegisterControllerRecord<'a> {
 }
 
 impl<'a> Wire<'a> for RegisterControllerRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1549,7 +1549,7 @@ impl<'a> ControllerEndpoint<'a> {
 }
 
 impl<'a> Wire<'a> for ControllerEndpoint<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1586,7 +1586,7 @@ impl<'a> ControllerFeature<'a> {
 }
 
 impl<'a> Wire<'a> for ControllerFeature<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1617,7 +1617,7 @@ impl<'a> ClearElrRecord<'a> {
 }
 
 impl<'a> Wire<'a> for ClearElrRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1655,7 +1655,7 @@ impl<'a> UnregisterControllerRecord<'a> {
 }
 
 impl<'a> Wire<'a> for UnregisterControllerRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
@@ -1699,7 +1699,7 @@ impl<'a> MirrorTopicStateChangeRecord<'a> {
 }
 
 impl<'a> Wire<'a> for MirrorTopicStateChangeRecord<'a> {
-    #[inline]
+    #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
         Self::decode(cursor, layout, spans)
     }
