@@ -1,8 +1,7 @@
 //! What fuzzing begins with: pieces of the samples, and texts of the grammars.
 
 use super::targets::SEPARATOR;
-use kraftlens::log::{Codec, Log, Options};
-use kraftlens::schema::Schemas;
+use kraftlens::log::{BatchHeader, Codec, Log, Options};
 use std::collections::BTreeMap;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -17,14 +16,30 @@ pub struct Seeds {
     beside: BTreeMap<PathBuf, BTreeMap<String, Vec<u8>>>,
     /// Values of data records: one of each type, version and rough length.
     values: Vec<Vec<u8>>,
+    /// Of each file the first two records of each type, in their order.
+    histories: Vec<Vec<u8>>,
     /// Keys and values of control records.
     controls: Vec<KeyAndValue>,
     /// Compressed records of batches.
     compressed: Vec<(Codec, Vec<u8>)>,
 }
 
-/// The greatest file that is a seed. Greater ones say nothing that these do not.
-const LARGEST: usize = 48 << 10;
+/// How much of a file becomes a seed: the time of a run grows with its input.
+const LARGEST: usize = 1 << 10;
+
+/// The first batches of a file, and the footer of a snapshot.
+fn shortened(bytes: &[u8]) -> Vec<u8> {
+    let (mut rest, mut short) = (bytes, Vec::new());
+    while let Ok(header) = BatchHeader::parse(rest)
+        && let Some((batch, behind)) = rest.split_at_checked(header.length as usize)
+    {
+        if bytes.len() - behind.len() <= LARGEST || (behind.is_empty() && header.is_control()) {
+            short.extend(batch);
+        }
+        rest = behind;
+    }
+    short
+}
 
 fn walk(folder: &Path, found: &mut Vec<PathBuf>) -> io::Result<()> {
     let mut entries: Vec<_> = std::fs::read_dir(folder)?.collect::<io::Result<_>>()?;
@@ -57,6 +72,7 @@ impl Seeds {
             files: Vec::new(),
             beside: BTreeMap::new(),
             values: Vec::new(),
+            histories: Vec::new(),
             controls: Vec::new(),
             compressed: Vec::new(),
         };
@@ -68,10 +84,8 @@ impl Seeds {
             let bytes = std::fs::read(&path)?;
             if name.ends_with(".log") || name.contains(".checkpoint") {
                 seeds.take_apart(&path, &mut values, &mut controls);
-                if bytes.len() <= LARGEST {
-                    let below = path.strip_prefix(samples).unwrap_or(&path);
-                    seeds.files.push((below.display().to_string(), bytes));
-                }
+                let below = path.strip_prefix(samples).unwrap_or(&path);
+                seeds.files.push((below.display().to_string(), shortened(&bytes)));
             } else if bytes.len() < 4096 && !name.ends_with(".md") {
                 seeds.beside.entry(folder).or_default().insert(name, bytes);
             }
@@ -90,6 +104,7 @@ impl Seeds {
         let Ok(log) = Log::open(path, &Options::default()) else {
             return;
         };
+        let mut history: Vec<Vec<u8>> = Vec::new();
         for batch in log.batches() {
             let codec = batch.header().codec();
             if codec != Codec::None && batch.bytes().len() < 4096 && self.compressed.len() < 200 {
@@ -97,6 +112,11 @@ impl Seeds {
             }
             for record in batch.records().filter_map(Result::ok) {
                 let value = record.value().unwrap_or_default().to_vec();
+                let whole = [record.key().unwrap_or_default(), &value].concat();
+                let kind = ..if batch.header().is_control() { 4 } else { 2 };
+                if whole.len() < 400 && history.iter().filter(|other| other.get(kind) == whole.get(kind)).count() < 2 {
+                    history.push(whole);
+                }
                 if batch.header().is_control() {
                     let key = record.key().unwrap_or_default().to_vec();
                     controls.insert((key.clone(), value.len()), (key, value));
@@ -106,18 +126,20 @@ impl Seeds {
                 }
             }
         }
+        self.histories.push(history.join(SEPARATOR));
     }
 
     /// The seeds of one target.
-    #[must_use]
     pub fn of_target(&self, name: &str) -> Vec<Vec<u8>> {
         match name {
             "batches" => self.batches(),
             "record" => self.values.clone(),
-            "by_schema" => self.bodies(),
+            "audit" => self.histories.clone(),
+            "image" => {
+                (0..=u8::MAX).cycle().zip(&self.histories).map(|(kind, all)| [&[kind], &all[..]].concat()).collect()
+            }
             "control" => self.controls.iter().map(|(k, v)| joined(&[k, v])).collect(),
-            "snappy" => self.compressed(|codec| codec == Codec::Snappy, false),
-            "codecs" => self.compressed(|_| true, true),
+            "codecs" => self.compressed(),
             "side_files" => self.side_files(),
             "schema" => schemas(),
             "folder" => self.folders(),
@@ -139,35 +161,14 @@ impl Seeds {
         choices.collect()
     }
 
-    fn bodies(&self) -> Vec<Vec<u8>> {
-        let all = Schemas::builtin().all_metadata();
-        let bodies = self.values.iter().filter_map(|value| {
-            let [1, key, version, body @ ..] = &value[..] else {
-                return None;
-            };
-            let index = all.iter().position(|s| s.key == i16::from(*key))?;
-            let from = all[index].versions.lowest();
-            let version = i16::from(*version).checked_sub(from)?;
-            let choices = [u8::try_from(index).ok()?, u8::try_from(version).ok()?];
-            Some([&choices, body].concat())
-        });
-        bodies.collect()
-    }
-
-    fn compressed(&self, of: impl Fn(Codec) -> bool, chosen: bool) -> Vec<Vec<u8>> {
+    fn compressed(&self) -> Vec<Vec<u8>> {
         let number = |codec| match codec {
             Codec::Gzip => 1,
             Codec::Snappy => 2,
             Codec::Lz4 => 3,
             _ => 4,
         };
-        let fitting = self.compressed.iter().filter(|(codec, _)| of(*codec));
-        fitting
-            .map(|(codec, bytes)| {
-                let choice: &[u8] = if chosen { &[number(*codec)] } else { &[] };
-                [choice, bytes].concat()
-            })
-            .collect()
+        self.compressed.iter().map(|(codec, bytes)| [&[number(*codec)], &bytes[..]].concat()).collect()
     }
 
     fn side_files(&self) -> Vec<Vec<u8>> {
@@ -204,7 +205,7 @@ impl Seeds {
 
     /// Pieces of files of the samples, one behind another with other bytes between.
     fn dumps(&self) -> Vec<Vec<u8>> {
-        let small = || self.files.iter().filter(|(_, bytes)| bytes.len() < 8 << 10);
+        let small = || self.files.iter();
         let pairs = small().zip(small().skip(1));
         pairs
             .map(|((_, one), (_, other))| {
@@ -214,10 +215,10 @@ impl Seeds {
             .collect()
     }
 
-    /// Files of the samples of less than 16 KiB by their directories.
+    /// Files of the samples by their directories.
     fn small_folders(&self) -> BTreeMap<&str, Vec<(&str, &[u8])>> {
         let mut by_folder: BTreeMap<&str, Vec<(&str, &[u8])>> = BTreeMap::new();
-        for (path, bytes) in self.files.iter().filter(|(_, bytes)| bytes.len() < 16 << 10) {
+        for (path, bytes) in &self.files {
             let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
             by_folder.entry(folder).or_default().push((name, bytes));
         }
@@ -226,15 +227,15 @@ impl Seeds {
 
     /// Small directories of the samples, as choice, names and contents.
     fn folders(&self) -> Vec<Vec<u8>> {
-        let folders = self.small_folders().into_values().map(|files| {
+        let folders = self.small_folders().into_values().zip((0..6).cycle()).map(|(files, subject)| {
             let parts: Vec<&[u8]> = files
                 .into_iter()
-                .take(6)
+                .take(3)
                 .flat_map(|(name, bytes)| [name.as_bytes(), bytes])
                 .chain([&b"quorum-state"[..], br#"{"leaderId":1,"data_version":1}"#])
                 .chain([&b"partition.metadata"[..], b"version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ"])
                 .collect();
-            [&[4], &joined(&parts)[..]].concat()
+            [&[subject << 5 | 4], &joined(&parts)[..]].concat()
         });
         folders.collect()
     }
@@ -246,9 +247,7 @@ impl Seeds {
         let forms = folders.flat_map(|(folder, files)| {
             let tar = tar_of(folder, &files);
             let chosen = |choice, bytes: &[u8]| [&[choice], bytes].concat();
-            let forms =
-                [chosen(8, &tar), chosen(24, &tar), chosen(0, &gzip_of(&tar)), chosen(0, &zip_of(folder, &files))];
-            forms.into_iter().filter(|seed| seed.len() < LARGEST)
+            [chosen(8, &tar), chosen(24, &tar), chosen(0, &gzip_of(&tar)), chosen(0, &zip_of(folder, &files))]
         });
         forms.collect()
     }
@@ -267,7 +266,7 @@ fn tar_of(folder: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
     let mut add = |path: &str, kind, bytes: &[u8]| {
         tar.append_data(&mut header(bytes.len(), kind), path, bytes).expect("memory takes all");
     };
-    for (name, bytes) in files.iter().take(4) {
+    for (name, bytes) in files.iter().take(2) {
         add(&format!("{folder}/{name}"), tar::EntryType::Regular, bytes);
     }
     let long = format!("{}/quorum-state", "a".repeat(120));
@@ -298,14 +297,14 @@ fn gzip_of(bytes: &[u8]) -> Vec<u8> {
 }
 
 fn zip_of(folder: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
-    let named = files.iter().take(4).map(|(name, bytes)| (format!("{folder}/{name}"), bytes.to_vec()));
+    let named = files.iter().take(2).map(|(name, bytes)| (format!("{folder}/{name}"), bytes.to_vec()));
     crate::zip::zip(named, folder.len().is_multiple_of(2))
 }
 
 /// A state is read, then each run of bytes is a walk through keys.
 fn scripts() -> Vec<Vec<u8>> {
-    let walks = (0..8u8).map(|walk| {
-        let keys = (0..40u8).map(|n| 100 + n.wrapping_mul(walk * 2 + 1) % 156);
+    let walks = (0..24u8).map(|walk| {
+        let keys = (0..12u8).map(|n| 100 + n.wrapping_mul(walk * 2 + 1) % 156);
         [24, 0].into_iter().chain(keys).collect()
     });
     walks.collect()

@@ -1,8 +1,10 @@
-//! One function a target. Each takes any bytes; what it asserts has to hold for all of them.
+//! One function for each target, with one subject, so that a run is short. What it asserts must hold for any bytes.
 
 use kraftlens::carve;
 use kraftlens::diff::{Selection, diff};
+use kraftlens::ids::{Epoch, Offset, Timestamp};
 use kraftlens::image::State;
+use kraftlens::log::writer::{BatchWriter, segment_name};
 use kraftlens::log::{self, BatchHeader, Codec, Log, Options, Trust};
 use kraftlens::model::{Derived, Kind};
 use kraftlens::problem::Problems;
@@ -10,7 +12,7 @@ use kraftlens::record::{self, Spans, dynamic, json};
 use kraftlens::schema::{self, Schemas};
 use kraftlens::table::{Filter, Table, select};
 use kraftlens::text;
-use kraftlens::tree::{self, Node, Pattern, Secrets, Tree};
+use kraftlens::tree::{self, Pattern, Secrets, Tree};
 use std::hint::black_box;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -23,9 +25,9 @@ pub type Target = (&'static str, fn(&[u8]));
 pub const ALL: &[Target] = &[
     ("batches", batches),
     ("record", record),
-    ("by_schema", by_schema),
+    ("image", image),
     ("control", control),
-    ("snappy", snappy),
+    ("audit", audit),
     ("codecs", codecs),
     ("side_files", side_files),
     ("schema", schema),
@@ -119,12 +121,11 @@ fn with_files(files: &[(String, Vec<u8>)], act: impl FnOnce(&Path)) {
     });
 }
 
-/// Reads all there is to read at a path.
-fn read_all(path: &Path, options: &Options) {
+/// Opens a path and walks the frames of its records.
+fn read_frames(path: &Path, options: &Options) {
     let Ok(log) = Log::open(path, options) else {
         return;
     };
-    let log = Arc::new(log);
     black_box(log.check_records());
     for batch in log.batches() {
         for record in batch.records().filter_map(Result::ok) {
@@ -138,24 +139,54 @@ fn read_all(path: &Path, options: &Options) {
             }
         }
     }
-    let state = State::read(Arc::clone(&log));
-    let tree = Tree::new(&state, Secrets::Masked);
-    let derived = Derived::of(&state);
-    let mut nodes = vec![Node::Root];
-    let mut left = 2000;
-    while let Some(node) = nodes.pop() {
-        left -= 1;
-        if left == 0 {
-            break;
+}
+
+/// A sound segment of any values, a minute apart. A value that begins with zero is a control record behind its key.
+fn with_records(data: &[u8], act: impl FnOnce(Arc<Log>)) {
+    let (mut bytes, mut epoch) = (Vec::new(), 1);
+    for (offset, value) in (0..).zip(parts(data)) {
+        let control = value.split_at_checked(4).filter(|(key, _)| key[0] == 0);
+        epoch += i32::from(control.is_some());
+        let batch = BatchWriter::new(Offset(offset), Epoch(epoch), Timestamp(1_767_225_600_000 + offset * 60_000));
+        match control {
+            Some((key, value)) => batch.control().record(Some(key), Some(value)).write(&mut bytes),
+            None => batch.record(None, Some(value)).write(&mut bytes),
         }
-        let fields = tree.fields(&node, &derived);
-        serde_json::to_string(&fields).expect("fields are JSON");
-        black_box((fields.lines(), tree.note(&node)));
-        black_box(tree.kafka_text(&node));
-        nodes.extend(tree.children(&node).into_iter().map(|child| child.node));
     }
-    let tree_lines = tree.kafka_lines(&mut |_| Ok::<(), ()>(()));
-    assert!(tree_lines.is_ok());
+    let name = segment_name(Offset(0));
+    with_files(&[(name.clone(), bytes)], |folder| {
+        if let Ok(log) = Log::open(&folder.join(name), &options(0)) {
+            act(Arc::new(log));
+        }
+    });
+}
+
+/// Records applied in bulk and one by one give the same image. The first byte chooses the kind of object that is shown.
+pub fn image(data: &[u8]) {
+    let Some((choice, rest)) = choice(data) else {
+        return;
+    };
+    with_records(rest, |log| {
+        let (state, single) = (State::read(Arc::clone(&log)), State::read_watched(log, &mut |_, _| {}));
+        assert_eq!(state.image().topics().sums(), single.image().topics().sums());
+        assert_eq!(state.problems().kept(), single.problems().kept());
+        for (one, other) in state.image().topics().iter().zip(single.image().topics().iter()) {
+            assert_eq!(one.partitions(), other.partitions());
+        }
+        let (tree, derived) = (Tree::new(&state, Secrets::Masked), Derived::of(&state));
+        let Some(kind) = Kind::ALL.get(usize::from(choice) % (Kind::ALL.len() + 1)) else {
+            return assert!(tree.kafka_lines(&mut |_| Ok::<(), ()>(())).is_ok());
+        };
+        for object in kraftlens::model::ids(&state, *kind).into_iter().filter_map(|id| derived.object(id)) {
+            let fields = object.fields(Some(&derived));
+            black_box((serde_json::to_string(&fields).expect("fields are JSON"), fields.lines()));
+        }
+    });
+}
+
+/// All rules, on any records.
+pub fn audit(data: &[u8]) {
+    with_records(data, |log| drop(kraftlens::audit::audit(&log, &Default::default())));
 }
 
 /// A segment, or a snapshot, of any bytes. The first byte chooses the trust, whether CRCs are put
@@ -175,8 +206,7 @@ pub fn batches(data: &[u8]) {
         _ => "a file",
     };
     with_files(&[(name.into(), bytes)], |folder| {
-        read_all(&folder.join(name), &options(choice));
-        let _ = kraftlens::verify::verify(&folder.join(name), &options(choice), &mut |_| ());
+        read_frames(&folder.join(name), &options(choice));
     });
 }
 
@@ -213,7 +243,18 @@ pub fn record(value: &[u8]) {
         (Err(_), Err(_)) => {}
         _ => panic!("typed {typed:?}, by schema {by_schema:?}"),
     }
-    let _ = record::decode_as_kafka(schemas, value);
+    let as_kafka = record::decode_as_kafka(schemas, value);
+    let mut planned = String::new();
+    let frame = record::Frame::parse(value).ok();
+    match frame.and_then(|frame| record::Plan::of(&frame)?.write(frame.body, &mut planned)) {
+        None => assert_eq!(planned, ""),
+        Some(tags) => {
+            let (data, mut exact) = (by_schema.expect("a plan writes only sound records").data, String::new());
+            json::Json { exact: true, hide: None }.fields(&data, &mut exact);
+            assert_eq!((&planned, tags), (&exact, data.known_tags()));
+            assert_eq!(Some(planned), as_kafka.ok().map(|record| json::struct_json(&record.data)));
+        }
+    }
     if let Ok(decoded) = by_schema {
         shown(&decoded.data);
         let text = json::record_json(&decoded);
@@ -237,24 +278,6 @@ fn shown(data: &dynamic::Struct<'_>) {
     data.unknown_tags(&mut |tag, span| {
         assert!(span.end <= whole.end, "tag {tag} at {span:?}");
     });
-}
-
-/// A body for every known record: two bytes choose the type and the version.
-pub fn by_schema(data: &[u8]) {
-    let Some((kind, rest)) = choice(data) else {
-        return;
-    };
-    let Some((version, body)) = choice(rest) else {
-        return;
-    };
-    let all = Schemas::builtin().all_metadata();
-    let schema = &all[usize::from(kind) % all.len()];
-    let span = schema.versions.highest() - schema.versions.lowest() + 1;
-    let version = schema.versions.lowest() + i16::from(version) % span;
-    let mut value = Vec::new();
-    record::put_frame(&mut value, schema.key, version);
-    value.extend(body);
-    record(&value);
 }
 
 /// A control record: its key up to the separator, then its value.
@@ -286,11 +309,6 @@ fn inflate(codec: Codec, bytes: &[u8]) {
     }
 }
 
-/// Snappy in xerial's framing, and bare.
-pub fn snappy(data: &[u8]) {
-    inflate(Codec::Snappy, data);
-}
-
 /// Any codec: the first byte chooses it.
 pub fn codecs(data: &[u8]) {
     if let Some((choice, bytes)) = choice(data) {
@@ -306,7 +324,6 @@ pub fn side_files(data: &[u8]) {
         parts(data).into_iter().zip(names).map(|(bytes, name)| (name.to_owned(), bytes.to_vec())).collect();
     files.push(("00000000000000000000.log".into(), Vec::new()));
     with_files(&files, |folder| {
-        read_all(folder, &options(0));
         let _ = kraftlens::verify::verify(folder, &options(0), &mut |_| ());
         let mut problems = Problems::default();
         let _ = log::MetaProperties::read(&folder.join(names[0]), &mut problems);
@@ -422,23 +439,19 @@ pub fn folder(data: &[u8]) {
             Some((name.to_owned(), bytes))
         })
         .collect();
-    with_files(&files, |folder| {
-        read_all(folder, &options(choice));
-        let _ = kraftlens::verify::verify(folder, &options(choice), &mut |_| ());
-        let _ = kraftlens::verify::prove(folder, &options(choice), usize::MAX, &mut Problems::default());
-        if let Ok(log) = Log::open(folder, &options(choice)) {
-            let state = State::read(Arc::new(log));
-            let all = Selection::default();
-            let same = diff(&state, &state, &all, &mut |found| Err(Box::new(found)));
+    let options = options(choice);
+    let state = |folder: &Path| Log::open(folder, &options).map(|log| State::read(Arc::new(log)));
+    with_files(&files, |folder| match choice >> 5 {
+        0 => drop(kraftlens::verify::verify(folder, &options, &mut |_| ())),
+        1 => drop(kraftlens::verify::prove(folder, &options, usize::MAX, &mut Problems::default())),
+        2 => drop(log::metadata_folders(folder, &options)),
+        3 => drop(state(folder).map(|state| kraftlens::compare::compare(&[state.clone(), state], &options))),
+        4 => {
+            let Ok(state) = state(folder) else { return };
+            let same = diff(&state, &state, &Selection::default(), &mut |found| Err(Box::new(found)));
             assert_eq!(same, Ok(()), "a state is equal to itself");
-            let copies = [State::read(Arc::clone(state.image().log())), state];
-            black_box(kraftlens::compare::compare(&copies, &options(choice)));
         }
-        if let Ok(copies) = log::metadata_folders(folder, &options(choice)) {
-            for copy in copies.folders {
-                read_all(&copy, &options(choice));
-            }
-        }
+        _ => read_frames(folder, &options),
     });
 }
 
@@ -474,13 +487,10 @@ pub fn archive(data: &[u8]) {
     }
     with_files(&[("archive".into(), bytes)], |folder| {
         let path = folder.join("archive");
-        read_all(&path, &options(choice));
-        let _ = kraftlens::verify::verify(&path, &options(choice), &mut |_| ());
-        if let Ok(copies) = log::metadata_folders(&path, &options(choice)) {
-            for copy in copies.folders {
-                assert!(copy.starts_with(&path), "{} is inside", copy.display());
-                read_all(&copy, &options(choice));
-            }
+        let options = options(choice);
+        for copy in log::metadata_folders(&path, &options).map(|copies| copies.folders).unwrap_or_default() {
+            assert!(copy.starts_with(&path), "{} is inside", copy.display());
+            drop(Log::open(&copy, &options));
         }
     });
 }
