@@ -1,14 +1,18 @@
-//! What commands cost on a large cluster. Alone it prints the table of docs/performance.md:
+//! What commands cost on a large cluster, as whole processes. It prints the table of docs/performance.md:
 //!
-//!     cargo bench --bench commands                 # this program
-//!     cargo bench --bench commands -- OTHER        # beside another build of it
-//!     cargo bench --bench commands -- --count      # instructions, held against those of instructions.txt
+//!     cargo bench --bench commands                 # inputs by our own encoder
+//!     cargo bench --bench commands -- --kafka      # inputs by Kafka's writers, and Kafka's tools beside ours; needs Java
+//!     cargo bench --bench commands -- OTHER        # beside another build of kraftlens
+//!     cargo bench --bench commands -- --count      # instructions, compared with those in instructions.txt
 //!
-//! The inputs are written by our own encoder, and answers go to /dev/null.
+//! Output is read from a pipe and dropped.
 
 #![allow(missing_docs, clippy::panic, clippy::unwrap_used, reason = "a bench that cannot go on has failed")]
 
+use kraftlens::image::State;
+use kraftlens::log::{Log, Options};
 use std::fs;
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Instant;
@@ -17,23 +21,26 @@ use std::time::Instant;
 mod large;
 
 const OURS: &str = env!("CARGO_BIN_EXE_kraftlens");
-/// 500,000 partitions.
-const TOPICS: u32 = 25_000;
+const KAFKA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/oracle/run");
+/// 2,000,000 partitions.
+const TOPICS: u32 = 100_000;
 /// 10,000 partitions are enough to count instructions.
 const FEW_TOPICS: u32 = 500;
 const PARTITIONS: u32 = 20;
 /// How much more than they did commands may do.
 const MORE: f64 = 1.1;
 
-/// PATH stands for the input.
+/// Reads the state and prints next to nothing. PATH stands for the input.
+const READ: &[&str] = &["cat", "PATH", "/image/provenance"];
 const COMMANDS: &[&[&str]] = &[
-    &["cat", "PATH", "/image/provenance"],
+    READ,
     &["info", "PATH"],
     &["records", "PATH", "-o", "dump-log"],
     &["records", "PATH", "-o", "jsonl"],
     &["list", "partitions", "PATH", "-o", "csv"],
     &["tree", "PATH"],
     &["audit", "PATH"],
+    &["diff", "PATH", "PATH"],
 ];
 
 fn main() -> ExitCode {
@@ -42,49 +49,98 @@ fn main() -> ExitCode {
     if arguments.iter().any(|word| word == "--count") {
         return count(&large::checkpoint(folder.path(), FEW_TOPICS, PARTITIONS));
     }
-    let programs: Vec<&str> = arguments.iter().map(String::as_str).chain([OURS]).collect();
-    let snapshot = large::checkpoint(folder.path(), TOPICS, PARTITIONS);
-    println!("{} partitions; seconds of CPU, and on the clock", TOPICS * PARTITIONS);
-    for command in COMMANDS {
-        compare(&command.join(" "), &programs, &snapshot, command);
+    let with_kafka = arguments.iter().any(|word| word == "--kafka");
+    let other = arguments.iter().find(|word| !word.starts_with("--"));
+    let snapshot = write_snapshot(&folder.path().join("large"), TOPICS, with_kafka);
+    let kafka = with_kafka.then(|| (kafka_replay(&snapshot), run(KAFKA, &snapshot, &["dump", "PATH"])));
+    if let Some((replay, dump)) = kafka {
+        println!("Kafka: replay {replay:.2} s, kafka-dump-log {dump:.2} s");
     }
-    large::changes(folder.path(), TOPICS, PARTITIONS);
-    compare("cat, after each partition changed once", &programs, folder.path(), &["cat", "PATH", "/image/provenance"]);
+    let read = median(OURS, &snapshot, READ);
+    println!("{:36} {:>8} {:>8} {:>8} {:>8}", "", "seconds", "reads", "x Kafka", "x other");
+    for command in COMMANDS {
+        let ours = median(OURS, &snapshot, command);
+        let kafka = kafka.and_then(|(replay, dump)| match command[0] {
+            "cat" | "info" => Some(replay),
+            "records" | "list" => Some(dump),
+            _ => None,
+        });
+        let times = |theirs: Option<f64>| theirs.map_or_else(String::new, |theirs| format!("{:.1}", theirs / ours));
+        let other = other.map(|other| run(other, &snapshot, command));
+        println!("{:36} {ours:8.2} {:8.1} {:>8} {:>8}", command.join(" "), ours / read, times(kafka), times(other));
+    }
+
+    let (directory, state) = (snapshot.parent().unwrap(), Log::open(&snapshot, &Options::default()).unwrap());
+    let topics: Vec<_> = State::read(state.into()).image().topics().iter().map(|topic| topic.id()).collect();
+    large::changes(directory, &topics, PARTITIONS);
+    let (read, changed) = (median(OURS, &snapshot, READ), median(OURS, directory, READ));
+    println!("every partition changed: {changed:.2} s; a change costs {:.1} partition records", changed / read - 1.0);
+    println!("memory beside the files: {} MiB, after the changes {} MiB", memory(&snapshot), memory(directory));
+    for topics in [TOPICS / 10, TOPICS, TOPICS * 4] {
+        let directory = folder.path().join(topics.to_string());
+        let path = if topics == TOPICS { snapshot.clone() } else { write_snapshot(&directory, topics, with_kafka) };
+        let each = median(OURS, &path, READ) * 1e9 / f64::from(topics * PARTITIONS);
+        println!("{} partitions: {each:.0} ns each", topics * PARTITIONS);
+    }
+    let small = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots/kafka-4.4.0-dynamic/controller-3001");
+    println!("info of a small directory: {:.1} ms", median(OURS, &small, &["info", "PATH"]) * 1e3);
     ExitCode::SUCCESS
 }
 
-/// Runs a command with each program in turns, three times, and prints the least that each took.
-fn compare(name: &str, programs: &[&str], path: &Path, command: &[&str]) {
-    let mut least = vec![(f64::MAX, f64::MAX); programs.len()];
-    for _ in 0..3 {
-        for (program, least) in programs.iter().zip(&mut least) {
-            let (cpu, began) = (cpu_of_children(), Instant::now());
-            let run =
-                with_path(Command::new(program), path, command).stdout(Stdio::null()).stderr(Stdio::null()).status();
-            run.unwrap();
-            least.0 = least.0.min(cpu_of_children() - cpu);
-            least.1 = least.1.min(began.elapsed().as_secs_f64());
-        }
+/// A snapshot in a new directory.
+fn write_snapshot(directory: &Path, topics: u32, with_kafka: bool) -> PathBuf {
+    fs::create_dir(directory).unwrap();
+    if with_kafka {
+        run(KAFKA, directory, &["large", "PATH", &topics.to_string(), &PARTITIONS.to_string(), "3", "1000"]);
+        fs::remove_dir_all(directory.join("log")).unwrap();
+    } else {
+        large::checkpoint(directory, topics, PARTITIONS);
     }
-    let times: Vec<String> = least.iter().map(|(cpu, wall)| format!("{cpu:8.2} {wall:8.2}")).collect();
-    let ratio = match least.as_slice() {
-        [other, ours] => format!("   {:5.1} times", other.0 / ours.0),
-        _ => String::new(),
-    };
-    println!("{name:40} {}{ratio}", times.join("  "));
+    let path = fs::read_dir(directory).unwrap().next().unwrap().unwrap().path();
+    // Or the system writes it while we measure.
+    fs::File::open(&path).unwrap().sync_all().unwrap();
+    path
+}
+
+/// Seconds by Kafka's own count, without the start of Java.
+fn kafka_replay(snapshot: &Path) -> f64 {
+    let said = String::from_utf8(Command::new(KAFKA).arg("time").arg(snapshot).output().unwrap().stdout).unwrap();
+    said.split(|c: char| !c.is_ascii_digit()).filter_map(|word| word.parse::<f64>().ok()).next_back().unwrap() / 1e3
+}
+
+fn median(program: &str, path: &Path, command: &[&str]) -> f64 {
+    let mut times = [(); 5].map(|()| run(program, path, command));
+    times.sort_by(f64::total_cmp);
+    times[2]
+}
+
+/// Seconds on the clock.
+fn run(program: &str, path: &Path, command: &[&str]) -> f64 {
+    let (mut buffer, began) = (vec![0; 1 << 17], Instant::now());
+    let mut child =
+        with_path(Command::new(program), path, command).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    while child.stdout.as_mut().unwrap().read(&mut buffer).unwrap() > 0 {}
+    assert!(matches!(child.wait().unwrap().code(), Some(0 | 1)), "{program} {command:?} failed");
+    began.elapsed().as_secs_f64()
+}
+
+/// The most memory that reading takes beside mapped files, in MiB; 0 where there is no /proc.
+fn memory(path: &Path) -> u64 {
+    let mut child = with_path(Command::new(OURS), path, READ).stdout(Stdio::null()).spawn().unwrap();
+    let mut most = 0;
+    while child.try_wait().unwrap().is_none() {
+        let status = fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();
+        let own =
+            status.lines().find_map(|line| line.strip_prefix("RssAnon:")?.split_whitespace().next()?.parse().ok());
+        most = own.unwrap_or(0).max(most);
+        std::thread::sleep(std::time::Duration::from_millis(1));
+    }
+    most >> 10
 }
 
 fn with_path(mut program: Command, path: &Path, command: &[&str]) -> Command {
     program.args(command.iter().map(|word| if *word == "PATH" { path.as_os_str() } else { word.as_ref() }));
     program
-}
-
-/// Seconds that ended children worked, without what the system did for them; 0 where there is no /proc.
-fn cpu_of_children() -> f64 {
-    let stat = fs::read_to_string("/proc/self/stat").unwrap_or_default();
-    // Behind the name in parentheses; in hundredths of a second.
-    let mut fields = stat.rsplit(')').next().unwrap_or_default().split_whitespace();
-    fields.nth(13).and_then(|ticks| ticks.parse::<f64>().ok()).unwrap_or_default() / 100.0
 }
 
 /// Counts the instructions of each command on one core, for time depends on the machine. Those that are known were

@@ -190,7 +190,7 @@ impl Browser {
         let mut trail = known.unwrap_or_else(|| Trail { id, views: open(id, &self.world) });
         trail.views.truncate(1);
         self.trails.push(trail);
-        // A large state is audited only on request.
+        // During time travel a large state is audited only on request.
         let is_known = self.world.judged.as_ref().is_none_or(|judged| judged.is_complete());
         if id == ViewId::Problems && !is_known && self.judging.is_none() {
             self.judge(true);

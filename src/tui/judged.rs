@@ -30,7 +30,8 @@ impl Judged {
         let mut parameters = Parameters::default();
         parameters.given.earlier = !is_end;
         let effort = if must { Effort::Full } else { Effort::First };
-        let audit = match effort.takes(log) {
+        let is_audited = effort.takes(log);
+        let audit = match is_audited {
             true => look(log, &parameters, effort, watch)?,
             false => Audit::unruled(state.clone()),
         };

@@ -99,7 +99,7 @@ fn partitions_applied_at_once_are_those_applied_one_by_one() {
     }
     // Enough changes to be split among threads, some of them for topics and partitions that do not exist.
     crate::large::checkpoint(folder.path(), 150, 20);
-    crate::large::changes(folder.path(), 153, 21);
+    crate::large::changes(folder.path(), &Vec::from_iter((0..153).map(crate::large::topic_id)), 21);
     check(folder.path());
     assert!(partitions > 3500, "{partitions}");
 }

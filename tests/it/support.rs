@@ -48,6 +48,16 @@ pub(crate) fn trees() -> Vec<Golden> {
         .collect()
 }
 
+/// The sample that has more records than all others together, and no type that they lack.
+pub(crate) fn is_large(sample: &Path) -> bool {
+    sample.starts_with(samples().join("kafka-4.3.1-dynamic/controller-3001"))
+}
+
+/// [`trees`] for tests of the shape of an answer, to which more of the same adds only time.
+pub(crate) fn small_trees() -> Vec<Golden> {
+    trees().into_iter().filter(|golden| !is_large(&golden.sample)).collect()
+}
+
 /// The files with a golden of this kind: `records.jsonl`, `dump.txt`, `shell.jsonl`.
 pub(crate) fn files(kind: &str) -> Vec<Golden> {
     let suffix = format!(".{kind}");

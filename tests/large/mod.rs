@@ -64,18 +64,18 @@ pub(crate) fn checkpoint_with(folder: &Path, topics: u32, partitions: u32, shrun
 /// A log behind the checkpoint in which each partition changes once, as when a broker starts again: one after the other
 /// belongs to another topic.
 #[allow(dead_code, reason = "most who take a large cluster leave it as it is")]
-pub(crate) fn changes(folder: &Path, topics: u32, partitions: u32) {
-    let all = topics * partitions;
+pub(crate) fn changes(folder: &Path, topics: &[Uuid], partitions: u32) {
+    let all = topics.len() as u32 * partitions;
     let mut log = Vec::new();
     let mut batch = None;
     for n in 0..all {
         let partition = (u64::from(n) * 997 % u64::from(all)) as u32;
         let value = record("PartitionChangeRecord", 0)
             .set("PartitionId", (partition % partitions) as i32)
-            .set("TopicId", topic_id(partition / partitions))
+            .set("TopicId", topics[(partition / partitions) as usize])
             .set("Isr", Owned::from(vec![1, 2]))
             .set("Leader", 1);
-        let begun = batch.take().unwrap_or_else(|| BatchWriter::new(END.plus(n.into()), Epoch(3), TIME));
+        let begun = batch.take().unwrap_or_else(|| BatchWriter::new(END.plus(n.into()), Epoch(40), TIME));
         let grown = begun.record(None, Some(&value.to_bytes().unwrap()));
         match n % 1000 == 999 || n + 1 == all {
             true => grown.write(&mut log),

@@ -1,7 +1,7 @@
 //! Archives as PATH: the answers are those of the directories that they were made of.
 
 use super::{arg, kraftlens};
-use crate::support::{samples, walk};
+use crate::support::{is_large, samples, walk};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use std::path::{Path, PathBuf};
@@ -75,7 +75,8 @@ fn an_archive_of_a_sample_answers_as_the_folder() {
         &["tree", "/"],
         &["records", "--format", "dump-log"],
     ];
-    for sample in states() {
+    // Each sample is read in one form, and the forms take turns.
+    for (sample, archive) in states().into_iter().filter(|sample| !is_large(sample)).zip(ARCHIVES.iter().cycle()) {
         let place = tempfile::tempdir().unwrap();
         pack(&sample, place.path());
         let path = |name: &str| place.path().join(name);
@@ -88,17 +89,13 @@ fn an_archive_of_a_sample_answers_as_the_folder() {
             };
             let expected = ask(FOLDER);
             assert!(expected.0 < 2, "{command:?} of {}: {}", sample.display(), expected.2);
-            for archive in ARCHIVES {
-                let what = || format!("{command:?} of {archive} of {}", sample.display());
-                assert!(ask(archive) == expected, "{}", what());
-            }
+            let what = || format!("{command:?} of {archive} of {}", sample.display());
+            assert!(ask(archive) == expected, "{}", what());
         }
         let folder = path(FOLDER);
         let same = answer(&["diff", arg(&folder), arg(&folder)], FOLDER);
-        for archive in ARCHIVES {
-            let with = answer(&["diff", arg(&folder), arg(&path(archive))], archive);
-            assert!(with == same, "{archive} of {}: {with:?}", sample.display());
-        }
+        let with = answer(&["diff", arg(&folder), arg(&path(archive))], archive);
+        assert!(with == same, "{archive} of {}: {with:?}", sample.display());
     }
 }
 

@@ -1,7 +1,7 @@
 //! JSON answers have the documented shapes.
 
 use super::{arg, kraftlens};
-use crate::support::{project, samples, trees, walk};
+use crate::support::{project, samples, small_trees, walk};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -122,7 +122,7 @@ fn type_of(value: &Value) -> &'static str {
 fn histories_fit_their_schema() {
     let schema = Schema::read("history.json");
     let mut events = 0;
-    for golden in trees() {
+    for golden in small_trees() {
         // Without an object it is the story of the cluster.
         for object in ["", "broker:1", "topic:orders", "voters", "epoch-leaders", "static-configs"] {
             let path = arg(&golden.sample);
@@ -146,7 +146,7 @@ fn answers_fit_their_schemas() {
     let (nodes, info) = (Schema::read("nodes.json"), Schema::read("info.json"));
     let growth = Schema::read("growth.json");
     let (verify, audit) = (Schema::read("verify.json"), Schema::read("audit.json"));
-    let mut folders: Vec<_> = trees().into_iter().map(|tree| tree.sample).collect();
+    let mut folders: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
     folders.push(samples().join("every-record"));
     folders.push(project().join("tests/cases/BR-29-checkpoint-lost-controllers/level-16"));
     for folder in &folders {
@@ -234,7 +234,7 @@ fn carvings_fit_their_schema() {
 #[test]
 fn preflights_fit_their_schema() {
     let schema = Schema::read("preflight.json");
-    let mut folders: Vec<_> = trees().into_iter().map(|tree| tree.sample).collect();
+    let mut folders: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
     folders.push(project().join("tests/cases/BR-25-controllers-that-block-an-upgrade"));
     folders.push(project().join("tests/cases/BR-27-brokers-that-are-gone"));
     for folder in &folders {
@@ -251,7 +251,7 @@ fn preflights_fit_their_schema() {
 #[test]
 fn clusters_without_parts_fit_their_schema() {
     let schema = Schema::read("whatif.json");
-    for golden in trees() {
+    for golden in small_trees() {
         let path = arg(&golden.sample);
         let brokers = kraftlens(["list", "brokers", path, "--columns", "id", "--format", "jsonl"]).out;
         for line in brokers.lines() {
