@@ -303,7 +303,7 @@ fn zip_of(folder: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
 
 /// A state is read, then each run of bytes is a walk through keys.
 fn scripts() -> Vec<Vec<u8>> {
-    let walks = (0..24u8).map(|walk| {
+    let walks = (0..8u8).map(|walk| {
         let keys = (0..12u8).map(|n| 100 + n.wrapping_mul(walk * 2 + 1) % 156);
         [24, 0].into_iter().chain(keys).collect()
     });

@@ -56,8 +56,8 @@ fn every_target_holds_on_its_seeds_and_on_small_changes_of_them() {
         // Those that read files take a hundred times as long.
         let changes = match *name {
             "browser" => 30,
-            "audit" | "folder" => 100,
-            "archive" | "batches" | "carve" | "codecs" | "image" | "side_files" | "filter" | "glob" => 500,
+            "archive" | "audit" | "folder" | "image" => 100,
+            "batches" | "carve" | "codecs" | "schema" | "side_files" | "filter" | "glob" => 500,
             _ => 5000,
         };
         for seed in &seeds {

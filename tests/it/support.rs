@@ -48,7 +48,7 @@ pub(crate) fn trees() -> Vec<Golden> {
         .collect()
 }
 
-/// The sample that has more records than all others together, and no type that they lack.
+/// The sample that is by far the largest. It has no type of record that the others lack.
 pub(crate) fn is_large(sample: &Path) -> bool {
     sample.starts_with(samples().join("kafka-4.3.1-dynamic/controller-3001"))
 }

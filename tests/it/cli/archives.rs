@@ -21,20 +21,21 @@ fn zip_of(folder: &Path, path: &Path, deflate: bool) {
     std::fs::write(path, crate::zip::zip(walk(folder).iter().map(|file| named(file)), deflate)).unwrap();
 }
 
-/// Copies a directory and makes an archive of each form of it.
-fn pack(sample: &Path, into: &Path) {
+/// Copies a directory and makes an archive of it.
+fn pack(sample: &Path, into: &Path, archive: &str) {
     let folder = into.join(FOLDER);
     for file in walk(sample) {
         let copy = folder.join(file.strip_prefix(sample).unwrap());
         std::fs::create_dir_all(copy.parent().unwrap()).unwrap();
         std::fs::copy(&file, &copy).unwrap();
     }
-    let create = |name: &str| std::fs::File::create(into.join(name)).unwrap();
-    tar_of(&folder, create("copy.tar"));
-    let gzip = GzEncoder::new(create("copy.tgz"), Compression::default());
-    tar_of(&folder, gzip);
-    zip_of(&folder, &into.join("copy.zip"), true);
-    zip_of(&folder, &into.join("kept.zip"), false);
+    let path = into.join(archive);
+    let create = || std::fs::File::create(&path).unwrap();
+    match archive {
+        "copy.tar" => tar_of(&folder, create()),
+        "copy.tgz" => tar_of(&folder, GzEncoder::new(create(), Compression::fast())),
+        _ => zip_of(&folder, &path, archive == "copy.zip"),
+    }
 }
 
 /// What a command says on both streams, and its status, with the directory's name for the archive's.
@@ -78,7 +79,7 @@ fn an_archive_of_a_sample_answers_as_the_folder() {
     // Each sample is read in one form, and the forms take turns.
     for (sample, archive) in states().into_iter().filter(|sample| !is_large(sample)).zip(ARCHIVES.iter().cycle()) {
         let place = tempfile::tempdir().unwrap();
-        pack(&sample, place.path());
+        pack(&sample, place.path(), archive);
         let path = |name: &str| place.path().join(name);
         for command in COMMANDS {
             let ask = |name: &str| {

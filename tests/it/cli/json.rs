@@ -326,7 +326,7 @@ fn lines_of_records_fit_their_schema() {
     for folder in [samples(), project().join("tests/dump-log")] {
         let files = walk(&folder).into_iter().filter(|file| {
             let name = file.to_str().unwrap();
-            name.ends_with(".log") || name.ends_with(".checkpoint")
+            !crate::support::is_large(file) && (name.ends_with(".log") || name.ends_with(".checkpoint"))
         });
         for file in files {
             let ran = kraftlens(["records", arg(&file), "--format", "jsonl"]);

@@ -33,7 +33,7 @@ fn forms(path: &str) -> Vec<Vec<&str>> {
 #[test]
 fn every_command_answers_and_changes_nothing() {
     let before = traces(&samples());
-    for sample in trees() {
+    for sample in crate::support::small_trees() {
         for args in forms(arg(&sample.sample)) {
             let ran = kraftlens(&args);
             assert_eq!(ran.status, 0, "{args:?}: {}", ran.err);
