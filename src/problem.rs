@@ -11,30 +11,22 @@ pub use list::{ByFile, Count, Problems};
 
 use crate::error::{Denied, Place};
 use crate::ids::{Epoch, Offset, Position};
+use crate::text::named;
 use serde::Serialize;
-use std::fmt;
 use std::path::Path;
 
-/// How much a problem weighs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "lowercase")]
-pub enum Severity {
-    /// Worth knowing, nothing to do.
-    Info,
-    /// Something is not understood, or lost that was never committed.
-    Warning,
-    /// Bytes or state are wrong or lost.
-    Error,
-}
-
-impl fmt::Display for Severity {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(match self {
-            Self::Info => "info",
-            Self::Warning => "warning",
-            Self::Error => "error",
-        })
+named! {
+    /// How much a problem weighs.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+    #[cfg_attr(test, derive(schemars::JsonSchema))]
+    #[serde(rename_all = "lowercase")]
+    pub enum Severity {
+        /// Worth knowing, nothing to do.
+        Info = "info",
+        /// Something is not understood, or lost that was never committed.
+        Warning = "warning",
+        /// Bytes or state are wrong or lost.
+        Error = "error",
     }
 }
 

@@ -3,23 +3,17 @@
 use crate::ids::{Offset, Timestamp, Uuid};
 use crate::log::Record;
 use crate::record::{RegisterBrokerRecord, RegisterControllerRecord, Text};
+use crate::text::named;
 use std::collections::BTreeMap;
 
-/// What a node registered as.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Role {
-    /// By a RegisterBrokerRecord.
-    Broker,
-    /// By a RegisterControllerRecord.
-    Controller,
-}
-
-impl Role {
-    pub fn word(self) -> &'static str {
-        match self {
-            Self::Broker => "broker",
-            Self::Controller => "controller",
-        }
+named! {
+    /// What a node registered as.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum Role {
+        /// By a RegisterBrokerRecord.
+        Broker = "broker",
+        /// By a RegisterControllerRecord.
+        Controller = "controller",
     }
 }
 

@@ -5,41 +5,32 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
 use crate::log::ServerProperties;
 use crate::source::RecordRef;
+use crate::text::named;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Where a config is set, the strongest first.
-// Kafka: ConfigEntry.ConfigSource.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum ConfigSource {
-    /// A dynamic config of the topic.
-    Topic,
-    /// A dynamic config of the broker.
-    Broker,
-    /// The dynamic default of all brokers.
-    ClusterDefault,
-    /// What the broker reported of its configuration file.
-    BrokerStatic,
-    /// A configuration file that was given beside the log.
-    File,
-    /// Nowhere: Kafka's default.
-    Default,
+named! {
+    /// Where a config is set, the strongest first.
+    // Kafka: ConfigEntry.ConfigSource.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum ConfigSource {
+        /// A dynamic config of the topic.
+        Topic = "topic",
+        /// A dynamic config of the broker.
+        Broker = "broker",
+        /// The dynamic default of all brokers.
+        ClusterDefault = "cluster-default",
+        /// What the broker reported of its configuration file.
+        BrokerStatic = "broker-static",
+        /// A configuration file that was given beside the log.
+        File = "file",
+        /// Nowhere: Kafka's default.
+        Default = "default",
+    }
 }
 
 impl ConfigSource {
-    /// Its name in JSON and tables.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Topic => "topic",
-            Self::Broker => "broker",
-            Self::ClusterDefault => "cluster-default",
-            Self::BrokerStatic => "broker-static",
-            Self::File => "file",
-            Self::Default => "default",
-        }
-    }
-
     /// What it is, in words: "the topic".
     pub fn words(self) -> &'static str {
         match self {

@@ -22,33 +22,21 @@ use crate::image::{Change, Image, State};
 use crate::model::{self, About, FieldChange, Id, Kind, Object, Part, Value, changes};
 use crate::record::Text;
 use crate::source::RecordRef;
+use crate::text::named;
 use pairs::{Pair, States};
 use rayon::prelude::*;
 
-/// What happened to an object, as seen from the first state to the second.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Action {
-    Added,
-    Removed,
-    Changed,
-    /// A topic of this name is in both, and is another topic: it was deleted and created again.
-    Recreated,
-    /// The same ACL under another id: no permission changed.
-    Renumbered,
-}
-
-impl Action {
-    pub const ALL: [Self; 5] = [Self::Added, Self::Removed, Self::Changed, Self::Recreated, Self::Renumbered];
-
-    /// Its name in JSON.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Added => "added",
-            Self::Removed => "removed",
-            Self::Changed => "changed",
-            Self::Recreated => "recreated",
-            Self::Renumbered => "renumbered",
-        }
+named! {
+    /// What happened to an object, as seen from the first state to the second.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum Action {
+        Added = "added",
+        Removed = "removed",
+        Changed = "changed",
+        /// A topic of this name is in both, and is another topic: it was deleted and created again.
+        Recreated = "recreated",
+        /// The same ACL under another id: no permission changed.
+        Renumbered = "renumbered",
     }
 }
 

@@ -12,6 +12,7 @@ pub use valid_values::refusal;
 
 use super::codes::ConfigResourceType;
 use super::releases::Release;
+use crate::text::named;
 use serde::Deserialize;
 use std::sync::LazyLock;
 
@@ -42,38 +43,23 @@ impl Scope {
     }
 }
 
-/// The type of a config's value.
-// Kafka: ConfigDef.Type.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize)]
-#[serde(rename_all = "lowercase")]
-#[expect(missing_docs, reason = "the names say it")]
-pub enum Type {
-    Boolean,
-    String,
-    Int,
-    Short,
-    Long,
-    Double,
-    List,
-    Class,
-    /// Never to be shown.
-    Password,
-}
-
-impl Type {
-    /// Kafka's name of it.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Boolean => "BOOLEAN",
-            Self::String => "STRING",
-            Self::Int => "INT",
-            Self::Short => "SHORT",
-            Self::Long => "LONG",
-            Self::Double => "DOUBLE",
-            Self::List => "LIST",
-            Self::Class => "CLASS",
-            Self::Password => "PASSWORD",
-        }
+named! {
+    /// The type of a config's value.
+    // Kafka: ConfigDef.Type.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize)]
+    #[serde(rename_all = "lowercase")]
+    #[expect(missing_docs, reason = "the names say it")]
+    pub enum Type {
+        Boolean = "BOOLEAN",
+        String = "STRING",
+        Int = "INT",
+        Short = "SHORT",
+        Long = "LONG",
+        Double = "DOUBLE",
+        List = "LIST",
+        Class = "CLASS",
+        /// Never to be shown.
+        Password = "PASSWORD",
     }
 }
 

@@ -2,6 +2,7 @@
 
 use crate::bytes::{Cursor, Malformed};
 use crate::ids::{Epoch, Offset, Timestamp};
+use crate::text::named;
 use std::fmt;
 
 /// Bytes before those that the size field counts: the offset and the size itself.
@@ -62,21 +63,14 @@ impl fmt::Display for Codec {
     }
 }
 
-/// What the timestamps of a batch mean.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum TimestampType {
-    /// Each record has its own.
-    CreateTime,
-    /// Every record has the batch's greatest.
-    LogAppendTime,
-}
-
-impl fmt::Display for TimestampType {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(match self {
-            Self::CreateTime => "CreateTime",
-            Self::LogAppendTime => "LogAppendTime",
-        })
+named! {
+    /// What the timestamps of a batch mean.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+    pub enum TimestampType {
+        /// Each record has its own.
+        CreateTime = "CreateTime",
+        /// Every record has the batch's greatest.
+        LogAppendTime = "LogAppendTime",
     }
 }
 

@@ -9,7 +9,7 @@ use crate::ids::{NodeId, Uuid};
 use crate::image::{Image, State};
 use crate::kafka::levels;
 use crate::problem::{Code, Problem, Problems, Severity};
-use crate::text::{Thousands, listed};
+use crate::text::{Thousands, listed, named};
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -49,30 +49,19 @@ impl Roles {
     }
 }
 
-/// What the metadata says to a directory id.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
-    /// The broker registered it.
-    Registered,
-    Voter,
-    /// The node is known, and not with this directory.
-    Unregistered,
-    /// The node is not known.
-    UnknownNode,
-    /// Nothing: it has no id, the metadata names none for its node, or there is no metadata.
-    Untold,
-}
-
-impl Standing {
-    /// The word of JSON.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Registered => "registered",
-            Self::Voter => "voter",
-            Self::Unregistered => "unregistered",
-            Self::UnknownNode => "unknown-node",
-            Self::Untold => "untold",
-        }
+named! {
+    /// What the metadata says to a directory id.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Standing {
+        /// The broker registered it.
+        Registered = "registered",
+        Voter = "voter",
+        /// The node is known, and not with this directory.
+        Unregistered = "unregistered",
+        /// The node is not known.
+        UnknownNode = "unknown-node",
+        /// Nothing: it has no id, the metadata names none for its node, or there is no metadata.
+        Untold = "untold",
     }
 }
 

@@ -11,102 +11,67 @@ use super::refill::{Refill, Restart};
 use crate::ids::Uuid;
 use crate::image::{Image, PartitionView};
 use crate::log::EMPTY;
+use crate::text::named;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// What a directory is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Class {
-    /// A replica that belongs here.
-    Right,
-    /// A replica of this broker that the metadata has in another of its directories.
-    WrongDirectory,
-    /// One of several directories of one partition.
-    Duplicate,
-    /// Its name is that of another topic than its topic id.
-    Misnamed,
-    /// Of an older topic of the name: the topic was deleted and created anew.
-    Recreated,
-    /// Of a topic that the metadata does not have.
-    UnknownTopic,
-    /// Of a partition that its topic does not have.
-    UnknownPartition,
-    /// Of a partition that has its replicas on other brokers.
-    NotAReplica,
-    /// Without a `partition.metadata`.
-    NoTopicId,
-    /// With a `partition.metadata` that does not read.
-    BadTopicId,
-    /// A link, or a directory that may not be read.
-    Unread,
-    /// A copy in the making, for a move between disks.
-    Future,
-    /// Put aside by a broker.
-    Stray,
-    Delete,
-    /// There is no metadata to hold it against, or its node is not known.
-    Unjudged,
-}
-
-impl Class {
-    /// The word of JSON.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Right => "right",
-            Self::WrongDirectory => "wrong-directory",
-            Self::Duplicate => "duplicate",
-            Self::Misnamed => "misnamed",
-            Self::Recreated => "recreated",
-            Self::UnknownTopic => "unknown-topic",
-            Self::UnknownPartition => "unknown-partition",
-            Self::NotAReplica => "not-a-replica",
-            Self::NoTopicId => "no-topic-id",
-            Self::BadTopicId => "bad-topic-id",
-            Self::Unread => "unread",
-            Self::Future => "future",
-            Self::Stray => "stray",
-            Self::Delete => "delete",
-            Self::Unjudged => "unjudged",
-        }
+named! {
+    /// What a directory is.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum Class {
+        /// A replica that belongs here.
+        Right = "right",
+        /// A replica of this broker that the metadata has in another of its directories.
+        WrongDirectory = "wrong-directory",
+        /// One of several directories of one partition.
+        Duplicate = "duplicate",
+        /// Its name is that of another topic than its topic id.
+        Misnamed = "misnamed",
+        /// Of an older topic of the name: the topic was deleted and created anew.
+        Recreated = "recreated",
+        /// Of a topic that the metadata does not have.
+        UnknownTopic = "unknown-topic",
+        /// Of a partition that its topic does not have.
+        UnknownPartition = "unknown-partition",
+        /// Of a partition that has its replicas on other brokers.
+        NotAReplica = "not-a-replica",
+        /// Without a `partition.metadata`.
+        NoTopicId = "no-topic-id",
+        /// With a `partition.metadata` that does not read.
+        BadTopicId = "bad-topic-id",
+        /// A link, or a directory that may not be read.
+        Unread = "unread",
+        /// A copy in the making, for a move between disks.
+        Future = "future",
+        /// Put aside by a broker.
+        Stray = "stray",
+        Delete = "delete",
+        /// There is no metadata to hold it against, or its node is not known.
+        Unjudged = "unjudged",
     }
 }
 
-/// What a broker does with a directory at its next start.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum AtStart {
-    /// Opens it as the replica.
-    Opens,
-    /// Renames it to `-stray`, which takes it out of use.
-    PutsAside,
-    Leaves,
-    Deletes,
-    /// Makes this copy the replica.
-    TakesOver,
-    /// Goes on copying into it.
-    GoesOn,
-    /// Takes its whole log dir for failed.
-    FailsDirectory,
-    /// Does not start.
-    Refuses,
-    /// Nothing can be told.
-    Unknown,
-}
-
-impl AtStart {
-    /// The word of JSON.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Opens => "opens",
-            Self::PutsAside => "puts-aside",
-            Self::Leaves => "leaves",
-            Self::Deletes => "deletes",
-            Self::TakesOver => "takes-over",
-            Self::GoesOn => "goes-on-copying",
-            Self::FailsDirectory => "fails-directory",
-            Self::Refuses => "refuses",
-            Self::Unknown => "unknown",
-        }
+named! {
+    /// What a broker does with a directory at its next start.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum AtStart {
+        /// Opens it as the replica.
+        Opens = "opens",
+        /// Renames it to `-stray`, which takes it out of use.
+        PutsAside = "puts-aside",
+        Leaves = "leaves",
+        Deletes = "deletes",
+        /// Makes this copy the replica.
+        TakesOver = "takes-over",
+        /// Goes on copying into it.
+        GoesOn = "goes-on-copying",
+        /// Takes its whole log dir for failed.
+        FailsDirectory = "fails-directory",
+        /// Does not start.
+        Refuses = "refuses",
+        /// Nothing can be told.
+        Unknown = "unknown",
     }
 }
 

@@ -1,6 +1,6 @@
 //! What the name of a directory in a log dir says: which partition, and what Kafka was about to do with it.
 
-use std::fmt;
+use crate::text::named;
 
 /// The topic of the metadata log.
 // Kafka: Topic.CLUSTER_METADATA_TOPIC_NAME.
@@ -10,15 +10,17 @@ pub(super) const METADATA: &str = "__cluster_metadata";
 // Kafka: RemoteIndexCache.DIR_NAME.
 const REMOTE_INDEXES: &str = "remote-log-index-cache";
 
-/// What the end of a directory's name stands for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Suffix {
-    /// `-future`: a copy in the making, for a move between the disks of a broker.
-    Future,
-    /// `-stray`: put aside, since the metadata did not want it here.
-    Stray,
-    /// `-delete`: to be deleted.
-    Delete,
+named! {
+    /// What the end of a directory's name stands for.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum Suffix {
+        /// `-future`: a copy in the making, for a move between the disks of a broker.
+        Future = "future",
+        /// `-stray`: put aside, since the metadata did not want it here.
+        Stray = "stray",
+        /// `-delete`: to be deleted.
+        Delete = "delete",
+    }
 }
 
 /// The name of a directory in a log dir.
@@ -63,16 +65,6 @@ impl<'a> FolderName<'a> {
             Ok(partition) if !topic.is_empty() => Self::Partition { topic, partition, suffix },
             _ => Self::Unexpected,
         }
-    }
-}
-
-impl fmt::Display for Suffix {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Future => "future",
-            Self::Stray => "stray",
-            Self::Delete => "delete",
-        })
     }
 }
 

@@ -185,7 +185,7 @@ fn flapping((node, flapping): (&Registrations, Flapping)) -> FlappingReport {
     // One decimal is enough.
     let per_minute = flapping.per_minute().map(|n| (n * 10.0).round() / 10.0);
     FlappingReport {
-        role: node.role.word(),
+        role: node.role.name(),
         id: node.id,
         again: flapping.again,
         per_minute,

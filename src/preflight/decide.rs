@@ -5,25 +5,18 @@ use super::request::{Change, Kind};
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION, MINIMUM_4X};
 use crate::kafka::releases::Release;
+use crate::text::named;
 use std::sync::Arc;
 
-/// Who reads the registrations.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reading {
-    /// Kafka as it is released: that a controller is decommissioned means nothing to it.
-    Stock,
-    /// Patched Kafka: the registration of a decommissioned controller does not count, neither as one that blocks nor
-    /// as the one that a voter must have.
-    Patched,
-}
-
-impl Reading {
-    /// The word of the command line and of JSON.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Stock => "stock",
-            Self::Patched => "patched",
-        }
+named! {
+    /// Who reads the registrations.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Reading {
+        /// Kafka as it is released: that a controller is decommissioned means nothing to it.
+        Stock = "stock",
+        /// Patched Kafka: the registration of a decommissioned controller does not count, neither as one that blocks nor
+        /// as the one that a voter must have.
+        Patched = "patched",
     }
 }
 
@@ -85,15 +78,17 @@ pub enum Refusal {
     },
 }
 
-/// What a log cannot tell and the change still needs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Condition {
-    /// The leader must have learnt in its epoch, from each static voter, its directory id and that it
-    /// supports kraft.version 1.
-    EveryVoterUp,
-    /// The active controller's release takes the level and writes a record that has no effect; 4.1 is the
-    /// first that raises kraft.version of a cluster.
-    NoEffect,
+named! {
+    /// What a log cannot tell and the change still needs.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Condition {
+        /// The leader must have learnt in its epoch, from each static voter, its directory id and that it
+        /// supports kraft.version 1.
+        EveryVoterUp = "every-voter-up",
+        /// The active controller's release takes the level and writes a record that has no effect; 4.1 is the
+        /// first that raises kraft.version of a cluster.
+        NoEffect = "no-effect",
+    }
 }
 
 /// What becomes of one change.
@@ -263,16 +258,6 @@ impl Verdict {
     /// Whether Kafka accepts the change and then ignores it.
     pub fn is_in_vain(&self) -> bool {
         self.conditions.contains(&Condition::NoEffect)
-    }
-}
-
-impl Condition {
-    /// The word of JSON.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::EveryVoterUp => "every-voter-up",
-            Self::NoEffect => "no-effect",
-        }
     }
 }
 

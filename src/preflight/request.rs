@@ -3,28 +3,20 @@
 use crate::kafka::features::FEATURES;
 use crate::kafka::levels::{self, Level, METADATA_VERSION};
 use crate::kafka::releases::Release;
+use crate::text::named;
 use std::fmt;
 use std::sync::Arc;
 
-/// The way a level may move (`FeatureUpdate.UpgradeType`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
-    /// Up only.
-    Upgrade,
-    /// Down, when no metadata is lost.
-    SafeDowngrade,
-    /// Down, whatever is lost. No release does that to metadata.version.
-    UnsafeDowngrade,
-}
-
-impl Kind {
-    /// The word of JSON, and the type in the requests of Kafka.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Upgrade => "upgrade",
-            Self::SafeDowngrade => "safe-downgrade",
-            Self::UnsafeDowngrade => "unsafe-downgrade",
-        }
+named! {
+    /// The way a level may move (`FeatureUpdate.UpgradeType`).
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Kind {
+        /// Up only.
+        Upgrade = "upgrade",
+        /// Down, when no metadata is lost.
+        SafeDowngrade = "safe-downgrade",
+        /// Down, whatever is lost. No release does that to metadata.version.
+        UnsafeDowngrade = "unsafe-downgrade",
     }
 }
 

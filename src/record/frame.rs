@@ -1,6 +1,7 @@
 //! The frame of a metadata record: three unsigned varints before the body.
 
 use crate::bytes::{Cursor, Malformed};
+use crate::text::named;
 use std::fmt;
 
 /// The frame of a value, with its body not yet read.
@@ -31,23 +32,15 @@ pub enum FrameFault {
     Malformed(FramePart, Malformed),
 }
 
-/// A number of the frame.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FramePart {
-    FrameVersion,
-    /// The apiKey.
-    ApiKey,
-    /// The record version.
-    Version,
-}
-
-impl fmt::Display for FramePart {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::FrameVersion => "frame version",
-            Self::ApiKey => "type",
-            Self::Version => "version",
-        })
+named! {
+    /// A number of the frame.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum FramePart {
+        FrameVersion = "frame version",
+        /// The apiKey.
+        ApiKey = "type",
+        /// The record version.
+        Version = "version",
     }
 }
 

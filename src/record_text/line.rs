@@ -393,7 +393,7 @@ fn transaction(f: &mut fmt::Formatter<'_>, within: &Within, paint: impl Paint) -
         Some(name) => format!(" \"{}\"", Escaped(name)),
         None => String::new(),
     };
-    let text = format!("({} transaction{name})", within.fate.word());
+    let text = format!("({} transaction{name})", within.fate.name());
     let stress = match within.fate {
         Fate::Committed => Stress::Quiet,
         Fate::Aborted | Fate::Open => Stress::Notice,

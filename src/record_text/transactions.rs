@@ -4,6 +4,7 @@
 use crate::log::{Batch, Log};
 use crate::record::{self, Frame, MetadataRecord};
 use crate::source::RecordRef;
+use crate::text::named;
 
 /// A transaction that records stand in.
 #[derive(Clone, Debug)]
@@ -15,21 +16,13 @@ pub(crate) struct Within {
     pub(crate) fate: Fate,
 }
 
-/// How a transaction ends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Fate {
-    Committed,
-    Aborted,
-    Open,
-}
-
-impl Fate {
-    pub(crate) fn word(self) -> &'static str {
-        match self {
-            Self::Committed => "committed",
-            Self::Aborted => "aborted",
-            Self::Open => "open",
-        }
+named! {
+    /// How a transaction ends.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(crate) enum Fate {
+        Committed = "committed",
+        Aborted = "aborted",
+        Open = "open",
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::views::{TABS, VIEWS, ViewId};
 use crate::image::Stride;
+use crate::text::named;
 use std::fmt;
 
 /// A key as the browser knows it, whatever terminal it came from.
@@ -121,31 +122,16 @@ pub(super) enum Command {
     CursorEnd,
 }
 
-/// A section of the help. The last one applies only while typing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Group {
-    Go,
-    Chosen,
-    List,
-    Time,
-    Move,
-    Typing,
-}
-
-impl Group {
-    /// All, in the order of the help.
-    pub(super) const ALL: [Self; 6] = [Self::Go, Self::Chosen, Self::List, Self::Time, Self::Move, Self::Typing];
-
-    /// The heading in the help.
-    pub(super) fn title(self) -> &'static str {
-        match self {
-            Self::Go => "Go",
-            Self::Chosen => "Selection",
-            Self::List => "Lists",
-            Self::Time => "Time",
-            Self::Move => "Move",
-            Self::Typing => "While you type",
-        }
+named! {
+    /// A section of the help. The last one applies only while typing.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(super) enum Group {
+        Go = "Go",
+        Chosen = "Selection",
+        List = "Lists",
+        Time = "Time",
+        Move = "Move",
+        Typing = "While you type",
     }
 }
 

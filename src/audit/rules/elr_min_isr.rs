@@ -12,7 +12,7 @@ use crate::text::listed;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "elr-min-isr", severity: Severity::Error },
-    title: "min.insync.replicas settings that conflict with eligible leader replicas",
+    title: "Settings of min.insync.replicas that conflict with eligible leader replicas",
     says: [
         "setting of min.insync.replicas breaks eligible leader replicas",
         "settings of min.insync.replicas break eligible leader replicas",

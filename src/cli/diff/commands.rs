@@ -67,7 +67,7 @@ impl<'a> Script<'a> {
 
 fn steps(steps: &Steps, out: &mut dyn Write) -> io::Result<()> {
     for (part, steps) in steps {
-        writeln!(out, "\n# == {}", part.title())?;
+        writeln!(out, "\n# == {}", part.name())?;
         for step in steps {
             match step {
                 Step::Note(path, words) => {

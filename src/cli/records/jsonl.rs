@@ -199,7 +199,7 @@ impl Line<'_, '_, '_> {
                 Some(name) => add_string(out, name),
                 None => out.push_str("null"),
             }
-            out.add(",\"state\":\"").add(within.fate.word()).add("\"}");
+            out.add(",\"state\":\"").add(within.fate.name()).add("\"}");
         }
         self.frame(out, is_control);
         if let Content::Data(Ok(Reading { frame, .. })) = content

@@ -12,7 +12,7 @@ mod topics;
 use super::{Action, Difference};
 use crate::image::{Image, State};
 use crate::model::{Id, Value};
-use crate::text::escape;
+use crate::text::{escape, named};
 use configs::{Keys, Target};
 use std::collections::BTreeMap;
 use topics::Topics;
@@ -47,36 +47,26 @@ pub enum Step {
     Note(String, String),
 }
 
-macro_rules! parts {
-    ($($part:ident $title:literal)*) => {
-        /// Parts of a restoration, in the order in which they are done.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-        pub enum Part { $($part,)* }
-
-        impl Part {
-            pub fn title(self) -> &'static str {
-                match self { $(Self::$part => $title,)* }
-            }
-        }
-    };
-}
-
-parts! {
-    Nodes "nodes to restore by hand"
-    RaisedFeatures "feature levels to raise"
-    NewTopics "topics to delete"
-    OldTopics "topics and partitions to create"
-    Configs "configs"
-    Quotas "quotas"
-    Acls "ACLs to add"
-    NewAcls "ACLs to remove"
-    Credentials "credentials"
-    Replicas "replicas to move back"
-    Leaders "who led"
-    Voters "voters"
-    NewNodes "nodes that were not there"
-    LoweredFeatures "feature levels to lower"
-    Lost "what cannot be restored"
+named! {
+    /// Parts of a restoration, in the order in which they are done.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum Part {
+        Nodes = "nodes to restore by hand",
+        RaisedFeatures = "feature levels to raise",
+        NewTopics = "topics to delete",
+        OldTopics = "topics and partitions to create",
+        Configs = "configs",
+        Quotas = "quotas",
+        Acls = "ACLs to add",
+        NewAcls = "ACLs to remove",
+        Credentials = "credentials",
+        Replicas = "replicas to move back",
+        Leaders = "who led",
+        Voters = "voters",
+        NewNodes = "nodes that were not there",
+        LoweredFeatures = "feature levels to lower",
+        Lost = "what cannot be restored",
+    }
 }
 
 /// Steps by part, each in the order in which they are to be done.

@@ -1,27 +1,17 @@
 //! What a difference may mean, worst first.
 
-/// How much is at stake.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Danger {
-    /// Data is lost or about to be, or access is open that was not.
-    High,
-    /// Something is down, or will go, or was changed that others rely on.
-    Medium,
-    /// Worth a look.
-    Low,
-}
+use crate::text::named;
 
-impl Danger {
-    /// All of them, worst first.
-    pub const ALL: [Self; 3] = [Self::High, Self::Medium, Self::Low];
-
-    /// Its name in JSON.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::High => "high",
-            Self::Medium => "medium",
-            Self::Low => "low",
-        }
+named! {
+    /// How much is at stake.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum Danger {
+        /// Data is lost or about to be, or access is open that was not.
+        High = "high",
+        /// Something is down, or will go, or was changed that others rely on.
+        Medium = "medium",
+        /// Worth a look.
+        Low = "low",
     }
 }
 

@@ -9,7 +9,7 @@ use crate::model::{Fields, Id, Named, Object, Part, Sink, Value};
 use crate::problem::{Code, Consequence, Evidence, Lost, Offered, Problem, Step, Witness};
 use crate::record::Frame;
 use crate::source::RecordRef;
-use crate::text::Hex;
+use crate::text::{Hex, named};
 use serde::{Serialize, Serializer};
 
 /// The record that last set an object.
@@ -43,31 +43,22 @@ pub(in crate::model) static ORIGIN: &[Field] = &[
     ),
 ];
 
-/// A small file beside segments and snapshots.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum SideFile {
-    /// `leader-epoch-checkpoint`
-    LeaderEpochs,
-    /// `meta.properties`
-    MetaProperties,
-    /// `partition.metadata`
-    PartitionMetadata,
-    /// `quorum-state`
-    QuorumState,
+named! {
+    /// A small file beside segments and snapshots.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+    pub enum SideFile {
+        /// `leader-epoch-checkpoint`
+        LeaderEpochs = "leader-epoch-checkpoint",
+        /// `meta.properties`
+        MetaProperties = "meta.properties",
+        /// `partition.metadata`
+        PartitionMetadata = "partition.metadata",
+        /// `quorum-state`
+        QuorumState = "quorum-state",
+    }
 }
 
 impl SideFile {
-    pub const ALL: [Self; 4] = [Self::LeaderEpochs, Self::MetaProperties, Self::PartitionMetadata, Self::QuorumState];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::MetaProperties => "meta.properties",
-            Self::QuorumState => "quorum-state",
-            Self::LeaderEpochs => "leader-epoch-checkpoint",
-            Self::PartitionMetadata => "partition.metadata",
-        }
-    }
-
     /// What it says, its path first; none when it was not found.
     pub fn content(self, files: &SideFiles) -> Option<Fields> {
         Some(match self {

@@ -11,34 +11,37 @@ pub(super) mod topics;
 use super::{Derived, Keep, Object, Part, Sink, Value};
 use crate::image::{BrokerList, Partition};
 use crate::problem::Problem;
+use crate::text::named;
 use std::fmt;
 
-/// What the values of a field are. Any may be null.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Type {
-    /// A whole number.
-    Number,
-    /// A number with a fraction.
-    Real,
-    /// Bytes.
-    Size,
-    Text,
-    Bool,
-    /// A point in time.
-    Time,
-    /// A 16-byte id.
-    Id,
-    Numbers,
-    Texts,
-    Ids,
-    /// Addresses by the name of the listener.
-    Endpoints,
-    /// Levels that are supported.
-    Range,
-    /// The same by feature.
-    Ranges,
-    /// Values with names, or a list of such.
-    Fields,
+named! {
+    /// What the values of a field are. Any may be null.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Type {
+        /// A whole number.
+        Number = "number",
+        /// A number with a fraction.
+        Real = "real",
+        /// Bytes.
+        Size = "size",
+        Text = "text",
+        Bool = "yes/no",
+        /// A point in time.
+        Time = "time",
+        /// A 16-byte id.
+        Id = "id",
+        Numbers = "numbers",
+        Texts = "texts",
+        Ids = "ids",
+        /// Addresses by the name of the listener.
+        Endpoints = "endpoints",
+        /// Levels that are supported.
+        Range = "range",
+        /// The same by feature.
+        Ranges = "ranges",
+        /// Values with names, or a list of such.
+        Fields = "fields",
+    }
 }
 
 impl Type {
@@ -55,27 +58,6 @@ impl Type {
     /// Whether its values are amounts, which stand at the right of a column.
     pub fn is_amount(self) -> bool {
         matches!(self, Self::Number | Self::Real | Self::Size)
-    }
-}
-
-impl fmt::Display for Type {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(match self {
-            Self::Number => "number",
-            Self::Real => "real",
-            Self::Size => "size",
-            Self::Text => "text",
-            Self::Bool => "yes/no",
-            Self::Time => "time",
-            Self::Id => "id",
-            Self::Numbers => "numbers",
-            Self::Texts => "texts",
-            Self::Ids => "ids",
-            Self::Endpoints => "endpoints",
-            Self::Range => "range",
-            Self::Ranges => "ranges",
-            Self::Fields => "fields",
-        })
     }
 }
 

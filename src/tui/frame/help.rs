@@ -42,7 +42,7 @@ fn lines(model: &Model) -> Vec<Line> {
     let named = |keys: &[Key]| keys.iter().map(Key::to_string).collect::<Vec<_>>().join("  ");
     if let Mode::Help { all: true, .. } = model.mode {
         for group in Group::ALL {
-            add(group.title(), "", Role::Title);
+            add(group.name(), "", Role::Title);
             for (keys, help) in keys::help(group) {
                 add(&format!("  {}", named(&keys)), help, Role::Key);
             }

@@ -294,7 +294,7 @@ fn no_keys_bring_it_down() {
 fn the_guide_has_every_key() {
     let mut table = String::new();
     for group in Group::ALL {
-        table.push_str(&format!("### {}\n\n| keys | what they do |\n|---|---|\n", group.title()));
+        table.push_str(&format!("### {}\n\n| keys | what they do |\n|---|---|\n", group.name()));
         for (keys, help) in keys::help(group) {
             let keys: Vec<String> = keys.iter().map(|key| format!("`{key}`")).collect();
             assert!(keys.join("").chars().count() <= 22, "{keys:?}");

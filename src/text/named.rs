@@ -1,0 +1,30 @@
+//! Enums whose variants have names.
+
+/// Declares an enum as `Variant = "name"`, with `ALL`, `name()` and `Display`.
+macro_rules! named {
+    ($(#[$meta:meta])* $vis:vis enum $enum:ident { $($(#[$each:meta])* $variant:ident = $name:literal,)* }) => {
+        $(#[$meta])*
+        $vis enum $enum {
+            $($(#[$each])* $variant,)*
+        }
+
+        impl $enum {
+            /// All variants, in their order.
+            #[allow(dead_code, reason = "not every enum is listed")]
+            $vis const ALL: [Self; [$($name),*].len()] = [$(Self::$variant),*];
+
+            /// Its name in text and JSON.
+            $vis fn name(self) -> &'static str {
+                match self { $(Self::$variant => $name,)* }
+            }
+        }
+
+        impl std::fmt::Display for $enum {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                f.pad(self.name())
+            }
+        }
+    };
+}
+
+pub(crate) use named;
