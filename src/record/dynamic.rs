@@ -282,8 +282,8 @@ impl<'a> Struct<'a> {
 
     fn walk_tags(&self, visit: &mut dyn FnMut(Tagged)) {
         let mut cursor = Cursor::at(self.value, self.tags_at);
-        // The section was checked when the struct was read.
-        let _ = self.reader.tags(self.layout, &mut cursor, self.value, false, visit);
+        let read = self.reader.tags(self.layout, &mut cursor, self.value, false, visit);
+        debug_assert!(read.is_ok(), "the section was walked when the struct was read");
     }
 
     /// The bytes of a span.

@@ -69,7 +69,7 @@ fn taken_by(id: u32) -> Option<u64> {
         return None;
     }
     let status = std::fs::read_to_string(format!("/proc/{id}/status")).ok()?;
-    let name = if cfg!(not(feature = "exhaustive")) { "RssAnon:" } else { "VmHWM:" };
+    let name = if cfg!(debug_assertions) { "RssAnon:" } else { "VmHWM:" };
     let line = status.lines().find_map(|line| line.strip_prefix(name))?;
     line.trim().strip_suffix(" kB")?.parse().ok()
 }
@@ -139,7 +139,7 @@ fn read(hostile: &files::Hostile, folder: &Path, commands: &[&[&str]]) -> (Vec<S
     let bytes = hostile.bytes();
     std::fs::write(&path, &bytes).unwrap();
     // The file is mapped, and a part of the other count already.
-    let mapped = if cfg!(not(feature = "exhaustive")) { bytes.len() as u64 >> 10 } else { 0 };
+    let mapped = if cfg!(debug_assertions) { bytes.len() as u64 >> 10 } else { 0 };
     let mut wrong = Vec::new();
     let (mut most, mut longest) = (0, (Duration::ZERO, String::new()));
     for args in commands {
@@ -158,7 +158,7 @@ fn read(hostile: &files::Hostile, folder: &Path, commands: &[&[&str]]) -> (Vec<S
             wrong.push(format!("{what} took {} MiB", peak >> 10));
         }
         let time = ran.time.unwrap_or_default();
-        if time > WORK && cfg!(feature = "exhaustive") {
+        if time > WORK && !cfg!(debug_assertions) {
             wrong.push(format!("{what} took {time:.1?}"));
         }
         most = most.max(peak);
