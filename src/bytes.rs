@@ -30,7 +30,7 @@ pub enum Fault {
     },
     /// A varint with more bytes than its type allows.
     LongVarint,
-    /// A varint beyond the range of what it stands for.
+    /// A varint beyond the range of what it represents.
     BigVarint(u32),
     /// A length below what is possible.
     BadLength(i64),

@@ -1,4 +1,4 @@
-//! Why reading cannot go on, always with the place. What is only recorded and read past is a
+//! Why reading cannot continue, always with the place. What is only recorded and read past is a
 //! [`Problem`](crate::problem::Problem) instead.
 
 mod denied;
@@ -10,7 +10,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The result of everything that can fail for good.
+/// The result of everything that can fail permanently.
 pub type Result<T> = std::result::Result<T, Error>;
 
 /// Where something is: a file, a byte in it, an offset of the log, as far as they are known.
@@ -63,7 +63,7 @@ impl fmt::Display for Place {
     }
 }
 
-/// Reading cannot go on.
+/// Reading cannot continue.
 #[derive(Debug)]
 pub struct Error {
     kind: ErrorKind,
@@ -85,9 +85,9 @@ pub enum ErrorKind {
         /// What to open instead.
         hint: String,
     },
-    /// A directory holds no metadata directory within reach.
+    /// A directory holds no metadata directory near its top.
     NoMetadata,
-    /// Several metadata directories are in reach and the command takes one.
+    /// Several metadata directories are available and the command takes one.
     SeveralMetadata {
         folders: Vec<PathBuf>,
         /// Directories that the user who asks may not look into: more may be there.

@@ -1,4 +1,4 @@
-//! Newtypes of the numbers that a metadata log is full of, so that none is taken for another.
+//! Newtypes of the numbers that a metadata log is full of, so that none is treated as another.
 
 use std::cmp::Ordering;
 use std::fmt;

@@ -1,4 +1,4 @@
-//! What is wrong or odd, recorded with its place while reading goes on: damage of the bytes, records
+//! What is wrong or odd, recorded with its place while reading continues: damage of the bytes, records
 //! that cannot apply, and what audits find, all as one type with one kind of code.
 
 mod code;
@@ -36,15 +36,15 @@ named! {
 pub struct Problem {
     /// Its kind.
     pub code: Code,
-    /// Its weight.
+    /// Its severity.
     pub severity: Severity,
     /// Where it is.
     pub place: Place,
     /// One sentence: what is wrong.
     pub summary: String,
-    /// What should stand there.
+    /// The expected value.
     pub expected: Option<String>,
-    /// What stands there.
+    /// What is there.
     pub found: Option<String>,
     pub lost: Option<Lost>,
     /// What can be read in or after the place all the same, and is not applied.
@@ -123,7 +123,7 @@ pub struct Witness {
 /// What a problem costs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lost {
-    /// How many records, when a header tells.
+    /// How many records, when a header shows.
     pub records: Option<u64>,
     /// First and last offset, when known.
     pub offsets: Option<(Offset, Offset)>,
@@ -159,7 +159,7 @@ impl Problem {
         Self::new(Code::NotPermitted, Place::file(path), words).step(Denied::ADVICE)
     }
 
-    /// A problem of this code, with the weight that the code has.
+    /// A problem of this code, with the severity that the code has.
     pub fn new(code: Code, place: Place, summary: impl Into<String>) -> Self {
         Self {
             code,
@@ -180,13 +180,13 @@ impl Problem {
         }
     }
 
-    /// With another weight than the code's.
+    /// With another severity than the code's.
     pub fn severity(mut self, severity: Severity) -> Self {
         self.severity = severity;
         self
     }
 
-    /// With what should stand there and what does.
+    /// With the expected and the actual value.
     pub fn values(mut self, expected: impl Into<String>, found: impl Into<String>) -> Self {
         self.expected = Some(expected.into());
         self.found = Some(found.into());

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 ///
 /// A cluster that is shut down writes the same records as one that fails: brokers are fenced, and partitions lose
 /// their leaders. So what these records did says nothing of how the cluster was; all others do. What only befalls a
-/// cluster that goes on is no part of the run, and it begins after that: a broker that crashed while others served,
+/// cluster that continues is no part of the run, and it begins after that: a broker that crashed while others served,
 /// one that registered, or one that was unregistered after it had left.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shutdown {
@@ -27,9 +27,9 @@ pub struct Shutdown {
     pub time: Timestamp,
     /// Who left, by id.
     pub brokers: BTreeMap<i32, Leaves>,
-    /// Milliseconds that the log went on after the last one had left.
+    /// Milliseconds that the log continued after the last one had left.
     pub after: i64,
-    /// Whether partitions got leaders later: a controller went on, and brokers that were up.
+    /// Whether partitions got leaders later: a controller continued, and brokers that were up.
     pub went_on: bool,
 }
 
@@ -70,7 +70,7 @@ struct Seen {
     place: usize,
     offset: Offset,
     time: Timestamp,
-    /// Milliseconds that the log went on behind it. Time in which nobody was there to write does not count.
+    /// Milliseconds that the log continued behind it. Time in which nobody was there to write does not count.
     after: i64,
 }
 
@@ -147,7 +147,7 @@ impl Shutdown {
         Some(run)
     }
 
-    /// Whether a record may be one that it wrote, where it stands in the run.
+    /// Whether a record may be one that it wrote, where it is in the run.
     pub fn writes(record: &MetadataRecord<'_>) -> bool {
         match record {
             MetadataRecord::RegisterBroker(r) => r.fenced,
@@ -180,7 +180,7 @@ impl Shutdown {
         !voters.is_empty() && left.saturating_mul(2) <= voters.len() && self.after <= Self::TOGETHER
     }
 
-    /// Whether the log ends with it: when brokers die and controllers go on, that is an outage.
+    /// Whether the log ends with it: when brokers die and controllers continue, that is an outage.
     pub fn is_end(&self) -> bool {
         self.after <= Self::TOGETHER || self.is_in_order()
     }
@@ -206,11 +206,11 @@ impl Shutdown {
     }
 }
 
-/// What happened to brokers since one came up, the last event first, as long as at most some minutes lie between those
+/// What happened to brokers since one came up, the last event first, as long as at most some minutes are between those
 /// that leave; and when a partition got a leader after them.
 fn last_events(log: &Log) -> (Vec<Seen>, Option<Timestamp>) {
     let (mut seen, mut elected) = (Vec::new(), None);
-    // The batch behind, how long the log went on, and how long after the last event.
+    // The batch behind, how long the log continued, and how long after the last event.
     let mut behind: Option<Batch<'_>> = None;
     let (mut passed, mut last, mut no_ops) = (0i64, None::<i64>, false);
     'log: for place in (0..log.batch_count()).rev().take(Shutdown::LOOKED_AT) {
@@ -245,7 +245,7 @@ fn last_events(log: &Log) -> (Vec<Seen>, Option<Timestamp>) {
             seen.push(Seen { event, place, offset, time, after: passed });
         }
     }
-    // Who announced and left before can be told from the first on.
+    // Who announced and left before is known from the first on.
     let (mut announcing, mut leaving) = (BTreeSet::new(), BTreeSet::new());
     for one in seen.iter_mut().rev() {
         match &mut one.event {

@@ -10,7 +10,7 @@ use std::sync::Arc;
 /// The config, of one name at all levels.
 pub const MIN_ISR: &str = "min.insync.replicas";
 
-/// The min.insync.replicas that each partition is held to, as far as the log tells.
+/// The min.insync.replicas that each partition is held to, as far as the log shows.
 // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig, asked by the leader as for its metric.
 #[derive(Debug)]
 pub struct MinIsr<'a> {

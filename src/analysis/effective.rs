@@ -85,7 +85,7 @@ pub struct EffectiveConfigs<'a> {
 }
 
 impl<'a> EffectiveConfigs<'a> {
-    /// Those of an image. `file` stands in for the configuration file of brokers that report none.
+    /// Those of an image. `file` substitutes for the configuration file of brokers that report none.
     pub fn of(image: &'a Image, file: Option<&'a ServerProperties>) -> Self {
         Self { image, file }
     }
@@ -206,7 +206,7 @@ impl<'a> EffectiveConfigs<'a> {
                     record,
                 })
             });
-            // A node whose log.retention.ms is null goes by log.retention.minutes.
+            // A node whose log.retention.ms is null uses log.retention.minutes.
             let first = settings.next()?;
             let set = |setting: &Setting| setting.value.is_some();
             return match set(&first) {
@@ -245,7 +245,7 @@ fn factor(broker_key: &str, topic_key: &str) -> i64 {
     }
 }
 
-/// A number times a factor; what is no number stays as it is. Below 0 stands for no limit.
+/// A number times a factor; what is no number stays as it is. Below 0 represents no limit.
 // Kafka: AbstractKafkaConfig.logRetentionTimeMillis.
 fn times(value: &str, factor: i64) -> String {
     let number = value.trim().parse::<i64>().ok().filter(|_| factor != 1);

@@ -18,7 +18,7 @@ pub struct Candidates {
 }
 
 impl Candidates {
-    /// Sorts the replicas of a partition. `active` tells of a broker whether it is neither fenced nor in
+    /// Sorts the replicas of a partition. `active` says whether a broker is neither fenced nor in
     /// controlled shutdown, `elr` whether eligible leader replicas are in force.
     pub fn of(view: &PartitionView<'_>, elr: bool, active: impl Fn(i32) -> bool) -> Self {
         Self::without(view, elr, active, |_| false)

@@ -13,7 +13,7 @@ pub struct RefusedConfig<'a> {
     /// The topic.
     pub resource: &'a Resource,
     pub key: &'a Arc<str>,
-    /// Its value, as it stands.
+    /// Its value, as it is.
     pub value: Cow<'a, str>,
     /// The ConfigRecord.
     pub record: RecordRef,

@@ -1,4 +1,4 @@
-//! Whether brokers stand in a list of a partition.
+//! Whether brokers are in a list of a partition.
 
 use crate::record::Array;
 use std::collections::HashSet;
@@ -7,7 +7,7 @@ use std::collections::HashSet;
 const SHORT: usize = 32;
 
 /// A list of brokers that is asked for ids. Replicas are few; a list as only a hostile log has it is
-/// hashed, so that two of them are never held against each other one by one.
+/// hashed, so that two of them are never compared with each other one by one.
 #[derive(Debug)]
 pub struct Among<'a> {
     list: Array<'a, i32>,

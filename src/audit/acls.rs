@@ -1,6 +1,6 @@
 //! ACLs sorted by what they guard, and which of them another one makes needless.
 //!
-//! A cluster may have hundreds of thousands: each is held against those alone that guard the same, found
+//! A cluster may have hundreds of thousands: each is compared with those alone that guard the same, found
 //! by their names, and never against all.
 
 use crate::ids::Uuid;

@@ -1,4 +1,4 @@
-//! Problems that were accepted, so that an audit tells only what is new.
+//! Problems that were accepted, so that an audit shows only what is new.
 
 use super::Audit;
 use crate::problem::{Problem, Problems};
@@ -45,7 +45,7 @@ impl Baseline {
     /// How many objects of one problem are accepted by name.
     pub const NAMED: usize = 10_000;
 
-    /// Accepts all that audits found. One with [`Baseline::NAMED`] objects a problem tells enough for it.
+    /// Accepts all that audits found. One with [`Baseline::NAMED`] objects a problem shows enough for it.
     pub fn of<'a>(audits: impl IntoIterator<Item = &'a Audit>) -> Self {
         let mut all = Self::default();
         for audit in audits {
@@ -104,7 +104,7 @@ impl Baseline {
         self.0.get(id)
     }
 
-    /// Takes what was accepted out of problems of reading, and tells how many those are.
+    /// Takes what was accepted out of problems of reading, and returns how many those are.
     pub(super) fn take_from(&self, problems: &mut Problems) -> u64 {
         if self.0.is_empty() {
             return 0;

@@ -27,7 +27,7 @@ pub enum Directory {
 struct Member {
     standing: Standing,
     directories: Vec<Uuid>,
-    /// The newest metadata.version that it supports, which tells its release.
+    /// The newest metadata.version that it supports, which shows its release.
     level: i16,
     /// Whether clients that want it may reach another broker.
     shares_address: bool,

@@ -1,5 +1,5 @@
 //! What rules have at hand: the state, what nodes take their configs for, where replicas are, and what
-//! was told beside the log.
+//! was given besides the log.
 
 use super::acls::Acls;
 use super::baseline::Baseline;
@@ -23,7 +23,7 @@ use crate::text::Utc;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
-/// What is told beside the log, and what is wanted.
+/// What is given besides the log, and what is wanted.
 #[derive(Clone, Debug)]
 pub struct Parameters {
     /// Release, static voters, and whether an earlier state is asked for.
@@ -76,7 +76,7 @@ impl Parameters {
 #[derive(Debug)]
 pub struct Context<'a> {
     pub state: &'a State,
-    /// What was told beside it.
+    /// What was given besides it.
     pub parameters: &'a Parameters,
     pub(super) now: Timestamp,
     /// Configs as nodes take them.

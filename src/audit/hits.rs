@@ -162,7 +162,7 @@ impl<'a> Violations<'a> {
         self.steps.push(Step { when: when.into(), what: what.into() });
     }
 
-    /// Gives it another weight than that of its rule.
+    /// Gives it another severity than that of its rule.
     pub fn weigh(&mut self, severity: Severity) {
         self.severity = severity;
     }
@@ -177,7 +177,7 @@ impl<'a> Violations<'a> {
         self.says = says;
     }
 
-    /// Tells of how many objects those are that break the rule.
+    /// Reports how many objects those are that break the rule.
     pub fn of(&mut self, all: u64) {
         self.of = Some(all);
     }

@@ -90,7 +90,7 @@ fn earliest(log: &Log) -> Option<Arc<Log>> {
     (base(&earliest) != base(log) && !earliest.problems().is_damaged()).then(|| Arc::new(earliest))
 }
 
-/// What a node starts with, held against what its log gives.
+/// What a node starts with, compared with what its log gives.
 enum Start {
     AsTheLog,
     /// Its newest snapshot leads to another state, and what is to be said of that; with whether it lacks brokers.

@@ -1,4 +1,4 @@
-//! Marks of controllers that left for good, also those that the state no longer has.
+//! Marks of controllers that left permanently, also those that the state no longer has.
 
 use super::Context;
 use crate::image::Change;
@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, VecDeque};
 pub struct Marking {
     /// The first registration with the mark.
     pub since: RecordRef,
-    /// The finalised metadata.version of that moment; none when no record had told it.
+    /// The finalized metadata.version of that moment; none when no record had set it.
     pub level: Option<i16>,
     /// The last registration with the mark. No unmarked one is between the two.
     pub last: RecordRef,

@@ -47,7 +47,7 @@ use std::sync::Arc;
 /// What to look for, and all that there is to say about it.
 #[derive(Clone, Copy, Debug)]
 pub struct Rule {
-    /// Its id and its weight. An id stays for ever: baselines and scripts name it.
+    /// Its id and its severity. An id stays for ever: baselines and scripts name it.
     pub code: RuleCode,
     /// A few words, without a full stop: "Partitions without a leader".
     pub title: &'static str,
@@ -158,7 +158,7 @@ impl Audit {
         self.accepted = self.accepted.saturating_add(accepted);
     }
 
-    /// All problems that are kept whole, the gravest first; of one weight those of reading first, since
+    /// All problems that are kept whole, the gravest first; of one severity those of reading first, since
     /// others may follow from them.
     pub fn problems(&self) -> Vec<&Problem> {
         let mut all: Vec<_> = self.read.kept().iter().chain(&self.ruled).collect();
@@ -172,20 +172,20 @@ impl Audit {
         self.read.all_counts().into_iter().chain(ruled).collect()
     }
 
-    /// How many problems there are of a weight, kept or not.
+    /// How many problems there are of a severity, kept or not.
     pub fn count(&self, severity: Severity) -> u64 {
         let ruled = self.ruled.iter().filter(|f| f.severity == severity).count();
         self.read.count(severity).saturating_add(ruled as u64)
     }
 
-    /// The greatest weight among them.
+    /// The greatest severity among them.
     pub fn worst(&self) -> Option<Severity> {
         let ruled = self.ruled.iter().map(|f| f.severity).max();
         self.read.worst().max(ruled)
     }
 }
 
-/// Whether a problem is one of this copy, its files and its disk, and not of the cluster that it tells of. Who was removed
+/// Whether a problem is one of this copy, its files and its disk, and not of the cluster that it reports. Who was removed
 /// from the voters is seen where copies are compared.
 pub fn is_of_copy(problem: &Problem) -> bool {
     let is_own = |(rule, _): &(&Rule, bool)| Code::Rule(rule.code) == problem.code;
@@ -235,7 +235,7 @@ pub fn of_log_dir(state: &State, own: (NodeId, Option<Uuid>), has_metadata: bool
     problems.collect()
 }
 
-/// As [`audit`], and tells how far the log is read. None when `progress` ended that.
+/// As [`audit`], and shows how far the log is read. None when `progress` ended that.
 pub fn audit_with_progress(log: &Arc<Log>, parameters: &Parameters, progress: &dyn Progress) -> Option<Audit> {
     let wanted = wanted(parameters);
     let (reading, is_whole) = Reading::of(log, &wanted, progress);
@@ -286,7 +286,7 @@ struct Reading<'a> {
 }
 
 impl<'a> Reading<'a> {
-    /// Reads a log, and tells whether it came to the end.
+    /// Reads a log, and returns whether it came to the end.
     fn of(log: &'a Arc<Log>, wanted: &[&'static Rule], progress: &dyn Progress) -> (Self, bool) {
         let mut pass = Pass::new(log, Watchers::of(wanted));
         let (mut at, mut shutdown) = (0, None);
@@ -326,7 +326,7 @@ impl<'a> Reading<'a> {
     }
 }
 
-/// Asks rules of a state at a time, and tells how many objects the baseline accepted.
+/// Asks rules of a state at a time, and returns how many objects the baseline accepted.
 fn judge(
     (state, now): (&State, Timestamp),
     watchers: Watchers,

@@ -132,7 +132,7 @@ impl<'a> Case<'a> {
         odd.iter().filter(move |(_, directory)| is(*directory)).map(|(broker, _)| *broker)
     }
 
-    /// How many replicas are to be in sync, and who says so: `2 wanted by the topic`. The controller goes by what
+    /// How many replicas are to be in sync, and who says so: `2 wanted by the topic`. The controller uses what
     /// it is set to itself, which may be another number than that of the leader.
     // Kafka: ReplicationControlManager.getTopicEffectiveMinIsr.
     pub fn wanted(&self) -> String {

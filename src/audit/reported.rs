@@ -1,4 +1,4 @@
-//! What brokers report of their configuration files, held against each other.
+//! What brokers report of their configuration files, compared with each other.
 
 use super::rules::is_of_push;
 use crate::image::{Image, Resource, ResourceConfigs};
@@ -25,7 +25,7 @@ pub enum Said<'a> {
 /// A broker that reports its configs.
 #[derive(Clone, Copy, Debug)]
 struct Reporter<'a> {
-    /// The greatest metadata.version that it supports, which tells its release.
+    /// The greatest metadata.version that it supports, which shows its release.
     level: i16,
     /// Whether its registration can be trusted to name what it reports.
     vouched: bool,
@@ -64,7 +64,7 @@ pub struct Deviation<'a> {
     pub others: usize,
 }
 
-/// A config that a broker has in its file, while a dynamic one is in force.
+/// A config that a broker has in its file, while a dynamic one substitutes force.
 #[derive(Clone, Debug)]
 pub struct Shadowed<'a> {
     pub broker: i32,

@@ -20,7 +20,7 @@ pub struct Choice {
     pub runs: Vec<usize>,
 }
 
-/// Batches that can stand in one segment, in the order of their offsets.
+/// Batches that can appear in one segment, in the order of their offsets.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Chosen {
     /// No two share an offset.
@@ -72,7 +72,7 @@ impl Carving {
                 chosen.batches.push(batch);
                 continue;
             }
-            // The ones before it that it shares offsets with stand at the end: no two of the taken
+            // The ones before it that it shares offsets with are at the end: no two of the taken
             // ones share any.
             while let Some(taken) = chosen.batches.pop_if(|taken| taken.found.last_offset >= found.base_offset) {
                 chosen.conflicting.push(taken);
@@ -111,7 +111,7 @@ impl Chosen {
         Ok(())
     }
 
-    /// Where the first of the conflicting batches stands.
+    /// Where the first of the conflicting batches is.
     pub fn first_conflict(&self) -> Option<Position> {
         self.conflicting.first().map(|batch| batch.found.position)
     }

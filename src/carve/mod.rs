@@ -27,14 +27,14 @@ pub struct Carving {
     pub suspect_count: u64,
 }
 
-/// A batch that was found, and how it stands to the others.
+/// A batch that was found, and how it relates to the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Batch {
     /// What it is and where.
     pub found: Found,
     /// The run that it is in, from 0.
     pub run: u32,
-    /// The first batch with the very same bytes, when it stands before this one.
+    /// The first batch with the very same bytes, when it comes before this one.
     pub same_as: Option<Position>,
     /// Another batch of a metadata log that has one of its offsets and other bytes: one of two
     /// histories.
@@ -115,7 +115,7 @@ impl Carving {
         self.batches.get(run.batches.clone()).unwrap_or_default()
     }
 
-    /// Runs and what stands between them, in the order of the bytes.
+    /// Runs and what is between them, in the order of the bytes.
     pub fn regions(&self) -> impl Iterator<Item = Region<'_>> {
         let mut suspects = self.suspects.iter().peekable();
         let mut at = 0u64;

@@ -1,4 +1,4 @@
-//! Which batches follow each other, and which are the same or stand against each other.
+//! Which batches follow each other, and which are the same or conflict.
 
 use super::{Batch, Of, Run};
 use crate::log::{Found, Holds};
@@ -7,7 +7,7 @@ use crate::log::{Found, Holds};
 const HEADER: Holds = Holds::Raft(3);
 const FOOTER: Holds = Holds::Raft(4);
 
-/// Joins batches to runs, and tells each batch its run.
+/// Joins batches to runs, and records the run of each batch.
 pub(super) fn join(batches: &mut [Batch]) -> Vec<Run> {
     let parts = parts(batches);
     let mut runs: Vec<Run> = Vec::new();
@@ -48,7 +48,7 @@ fn follows(before: &Found, found: &Found, of: Of) -> bool {
     found.position == before.end() && offsets && found.epoch >= before.epoch
 }
 
-/// What each batch is part of: first by itself, then by the snapshot that it stands in.
+/// What each batch is part of: first by itself, then by the snapshot that it is in.
 fn parts(batches: &[Batch]) -> Vec<Of> {
     let mut parts: Vec<Of> = batches
         .iter()
@@ -143,7 +143,7 @@ pub(super) fn compare(batches: &mut [Batch], runs: &[Run], bytes: &[u8]) {
             furthest = Some(n);
         }
     }
-    // A second copy stands against what the first one stands against.
+    // A second copy has the same conflicts as the first.
     let against: std::collections::HashMap<_, _> =
         batches.iter().filter_map(|b| Some((b.found.position, b.against?))).collect();
     if !against.is_empty() {

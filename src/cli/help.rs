@@ -131,7 +131,7 @@ mod tests {
     use clap::CommandFactory as _;
 
     #[test]
-    fn every_command_stands_in_one_group() {
+    fn every_command_is_in_one_group() {
         let all = super::super::command();
         let mut visible: Vec<&str> =
             all.get_subcommands().filter(|command| !command.is_hide_set()).map(Command::get_name).collect();

@@ -145,7 +145,7 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
     let asks_offline = args.filters.iter().any(|filter| filter.contains("offline"));
     let note = match kind {
         Kind::Problem if rows > 0 => {
-            tell_of_more_problems(state.problems(), console);
+            report_more_problems(state.problems(), console);
             return Ok(Outcome::of(state.problems()));
         }
         Kind::Problem => {
@@ -317,7 +317,7 @@ fn is_alike(one: Option<&Origin>, other: Option<&Origin>) -> bool {
     })
 }
 
-fn tell_of_more_problems(problems: &crate::problem::Problems, console: &mut Console<'_>) {
+fn report_more_problems(problems: &crate::problem::Problems, console: &mut Console<'_>) {
     let all = problems.counts().fold(0u64, |sum, (_, _, n)| sum.saturating_add(n));
     let more = all.saturating_sub(problems.kept().len() as u64);
     if more > 0 {

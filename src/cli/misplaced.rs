@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_may_have_been_meant_is_told() {
+    fn what_may_have_been_meant_is_shown() {
         for (args, wanted) in [
             ("inof DIR", "did you mean the command `info`?"),
             ("verfy", "did you mean the command `verify`?"),

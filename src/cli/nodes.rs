@@ -101,7 +101,7 @@ impl JsonNodes {
     }
 }
 
-/// Reads the state of a path and answers from the root of its tree. `show` tells whether part of the
+/// Reads the state of a path and answers from the root of its tree. `show` returns whether part of the
 /// answer was missing.
 pub(crate) fn answer(path: &Path, common: &Common, show: impl FnOnce(Here<'_>) -> Result<bool, Failure>) -> Answer {
     // The process is about to exit, and freeing millions of partitions is slow.
@@ -130,7 +130,7 @@ impl<'a> Here<'a> {
     }
 
     /// The nodes that arguments lead to, paths or names of objects, each argument with its own; what leads nowhere is
-    /// told on stderr and makes the second value true.
+    /// reported on stderr and makes the second value true.
     pub(crate) fn resolve<'p>(
         &self,
         arguments: &'p [String],
@@ -188,7 +188,7 @@ pub(crate) fn kafka_text(text: &str, console: &mut Console<'_>) -> io::Result<()
     Ok(())
 }
 
-/// Fields as lines: names padded so that the values of one block stand below each other.
+/// Fields as lines: names padded so that the values of one block are below each other.
 pub(crate) fn write_fields(fields: &Fields, indent: usize, paint: Paint, out: &mut dyn Write) -> io::Result<()> {
     let lines = fields.lines();
     let mut widths = Vec::with_capacity(lines.len());
@@ -202,7 +202,7 @@ pub(crate) fn write_fields(fields: &Fields, indent: usize, paint: Paint, out: &m
         widths.extend(std::iter::repeat_n((first.depth, width), next));
         rest = rest.get(next..).unwrap_or_default();
     }
-    // The outermost block goes on after nested ones with the width it began with.
+    // The outermost block continues after nested ones with the width it began with.
     let outer = width_of(&lines, 0);
     for (line, (depth, width)) in lines.iter().zip(widths) {
         let width = if depth == 0 { outer } else { width };
@@ -234,7 +234,7 @@ fn width_of(lines: &[TextLine], depth: usize) -> usize {
         .unwrap_or(0)
 }
 
-/// What stands beside a name in a listing: what needs eyes, and what a file or problem is.
+/// What is beside a name in a listing: what needs eyes, and what a file or problem is.
 pub(crate) fn note(tree: &Tree<'_>, node: &Node) -> Option<(Tone, String)> {
     // That of a plain directory counts what is in it.
     node.object()?;

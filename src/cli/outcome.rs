@@ -46,7 +46,7 @@ impl Outcome {
 
 #[derive(Debug)]
 pub(crate) enum Failure {
-    /// It cannot go on.
+    /// It cannot continue.
     Cannot(Error),
     /// Its output cannot be written.
     Write(io::Error),

@@ -1,4 +1,4 @@
-//! Rows as text, CSV and JSON. Values are written where they stand in the answer, on all cores.
+//! Rows as text, CSV and JSON. Values are written where they are in the answer, on all cores.
 
 use super::console::{Console, Tone};
 use super::json::VERSION;

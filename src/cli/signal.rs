@@ -17,7 +17,7 @@ pub(super) fn explain_sudden_ends() {
     // browser runs, tcsetattr(3), which are safe in a signal handler: no allocation, no return into the code
     // whose bytes are gone. Before tcsetattr crossterm takes a lock that is otherwise held only while the
     // screen is taken or given back. What may be lost is output that is still in the buffer.
-    let installed = unsafe { signal_hook::low_level::register(SIGBUS, tell_of_cut_input) };
+    let installed = unsafe { signal_hook::low_level::register(SIGBUS, report_cut_input) };
     // If this fails, only the message is lost.
     drop(installed);
     #[cfg(feature = "tui")]
@@ -29,7 +29,7 @@ pub(super) fn explain_sudden_ends() {
 }
 
 #[cfg(unix)]
-fn tell_of_cut_input() {
+fn report_cut_input() {
     use std::sync::atomic::{AtomicBool, Ordering};
     static ENDS: AtomicBool = AtomicBool::new(false);
     if ENDS.swap(true, Ordering::SeqCst) {

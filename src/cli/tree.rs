@@ -112,7 +112,7 @@ const INDENT: &str = "  ";
 /// Between two fields.
 const GAP: &str = "  ";
 
-/// Kafka's layout with readable values: the fields of an object stand beside its name, those without a value left out.
+/// Kafka's layout with readable values: the fields of an object are beside its name, those without a value left out.
 /// Of a partition it says something that there is no leader.
 struct Text<'a> {
     tree: Tree<'a>,
@@ -267,7 +267,7 @@ impl<'a> Text<'a> {
     }
 }
 
-/// The fields of a kind that stand in the tree: those that its records say, and that are not part of its name.
+/// The fields of a kind that are in the tree: those that its records say, and that are not part of its name.
 fn shown(kind: Kind) -> Vec<&'static Field> {
     kind.fields().filter(|field| !field.is_derived() && !field.identity).collect()
 }

@@ -1,4 +1,4 @@
-//! Snapshots of one id that stand in several copies: they should hold one state.
+//! Snapshots of one id that are in several copies: they should hold one state.
 //!
 //! Each node writes its own, of the same records, so the bytes differ and the content does not. Where it
 //! does, nodes that start from them stay different, and their logs need not show it.

@@ -19,7 +19,7 @@ pub struct Fork {
     pub reading: Reading,
     /// Why, in words.
     pub reasons: Vec<String>,
-    /// The copy whose side goes on under a leader that no majority of the voters before the fork chose.
+    /// The copy whose side continues under a leader that no majority of the voters before the fork chose.
     pub usurped: Option<usize>,
 }
 
@@ -39,11 +39,11 @@ pub enum Reading {
         /// The copy with the tail.
         copy: usize,
     },
-    /// Both sides were taken for committed, or one epoch has two leaders.
+    /// Both sides were treated as committed, or one epoch has two leaders.
     SplitBrain,
 }
 
-/// Whether one node goes on in two histories. A node that drops the tail of an old leader writes no more of it, so that
+/// Whether one node continues in two histories. A node that drops the tail of an old leader writes no more of it, so that
 /// one of the two was started from a copy of the other.
 pub(super) fn are_clones(left: &[&Copy<'_>], right: &[&Copy<'_>]) -> bool {
     /// A leader that lost the others gives up long before.

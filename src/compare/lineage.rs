@@ -31,7 +31,7 @@ pub enum Relation {
     Replaced,
     /// The same, and of one node: it was formatted again.
     FormattedAgain,
-    /// They begin alike: one went on from a copy of the other.
+    /// They begin alike: one continued from a copy of the other.
     Cloned,
     /// Nothing: the id was given twice.
     Strangers,
@@ -106,7 +106,7 @@ fn kinship(one: &Copy<'_>, other: &Copy<'_>) -> Kinship {
             let times = one.times().zip(other.times());
             match times.is_some_and(|(one, other)| apart(one, other)) || first_voters(one) != first_voters(other) {
                 true => Kinship::Other,
-                // Nodes of one quorum that each went on alone from the start.
+                // Nodes of one quorum that each continued alone from the start.
                 false => Kinship::Same,
             }
         }

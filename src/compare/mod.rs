@@ -3,7 +3,7 @@
 //!
 //! Nothing on disk says what was committed. What is certain: a snapshot holds only committed records,
 //! and what a majority of the voters has of the newest leader's epoch is committed (Raft, as
-//! `KafkaRaftClient` has it). The rest is told as possible, not as fact.
+//! `KafkaRaftClient` has it). The rest is reported as possible, not as fact.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -50,7 +50,7 @@ pub struct Cluster {
     pub id: Option<String>,
     /// Every other way in which copies name it: to Kafka these are other clusters.
     pub other_ids: Vec<String>,
-    /// Its histories, the furthest first. A copy stands in the first that it agrees with.
+    /// Its histories, the furthest first. A copy is in the first that it agrees with.
     pub histories: Vec<History>,
     /// Where histories part: each pair of them once, by their furthest copies.
     pub forks: Vec<Fork>,
@@ -145,7 +145,7 @@ pub struct Unseen {
     pub short: Vec<NodeId>,
 }
 
-/// How the copies of a cluster stand to each other, worst last.
+/// How the copies of a cluster relate to each other, worst last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
@@ -157,12 +157,12 @@ pub enum Verdict {
     UncommittedTail,
     /// The logs are of one history, and snapshots of one id hold different states.
     SnapshotsDiffer,
-    /// Two histories, each of which was taken for committed.
+    /// Two histories, each of which was treated as committed.
     SplitBrain,
 }
 
 impl Cluster {
-    /// How its copies stand to each other.
+    /// How its copies relate to each other.
     pub fn verdict(&self) -> Verdict {
         let forks = self.forks.iter().map(|fork| match fork.reading {
             Reading::UncommittedTail { .. } => Verdict::UncommittedTail,
@@ -197,7 +197,7 @@ impl<'a> Copy<'a> {
         let problems = state.problems().counts();
         let end = log.end().unwrap_or(Offset(0));
         let of_checkpoint = checkpoint.and_then(crate::log::FileKind::end).unwrap_or(Offset(0));
-        // Behind damage the offsets go on, and Kafka cuts there.
+        // Behind damage the offsets continue, and Kafka cuts there.
         let mut whole = log.segments().first().and_then(|file| match file.kind() {
             crate::log::FileKind::Segment { base } => Some(base),
             _ => None,
@@ -323,11 +323,11 @@ pub fn compare<'o>(states: &[State], options: impl Into<Option<&'o Options>>) ->
     }
 }
 
-/// Copies that differ in length only stand together, the furthest first; with the pairs that share no offset.
+/// Copies that differ in length only are together, the furthest first; with the pairs that share no offset.
 fn histories(members: &[usize], copies: &[Copy<'_>]) -> (Vec<History>, Vec<(usize, usize)>) {
     let copy = |at: usize| copies.get(at);
     let mut sorted: Vec<usize> = members.to_vec();
-    // Those that go as far stand in an order of their own, whatever order they came in.
+    // Those that go as far are in an order of their own, whatever order they came in.
     sorted.sort_by_key(|at| copy(*at).map(|copy| (Reverse(copy.reach()), copy.name())));
     let mut histories: Vec<History> = Vec::new();
     let mut unconnected = Vec::new();
@@ -368,7 +368,7 @@ fn histories(members: &[usize], copies: &[Copy<'_>]) -> (Vec<History>, Vec<(usiz
     (histories, unconnected)
 }
 
-/// The copies of a group without clones among them. A node is in one history: where two go on with it, one of them
+/// The copies of a group without clones among them. A node is in one history: where two continue with it, one of them
 /// began with a copy of the other, and these are two clusters since.
 fn apart(members: &[usize], copies: &[Copy<'_>]) -> Vec<Vec<usize>> {
     let mut clusters: Vec<Vec<History>> = Vec::new();
@@ -473,7 +473,7 @@ fn committed(history: &History, forks: &[Fork], members: &[usize], copies: &[Cop
     };
     let votes = Votes::of(furthest);
     let voters = &votes.voters;
-    // A copy of another history holds of this one what lies before the fork.
+    // A copy of another history holds of this one what is before the fork.
     let shares = |at: usize, copy: &Copy<'_>| {
         if history.copies.contains(&at) {
             return copy.end;

@@ -7,7 +7,7 @@ use crate::source::RecordRef;
 /// What two logs have in common.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Overlap {
-    /// How many records stand in both and are the same.
+    /// How many records are in both and are the same.
     pub same: u64,
     /// Offset and epoch of the last of them.
     pub last_common: Option<(Offset, Epoch)>,

@@ -29,10 +29,10 @@ pub enum Situation {
     NeverStarted,
     /// One file alone, or a snapshot: they do not say whether anything ran.
     PartOfIt {
-        /// The last record that it stands for.
+        /// The last record that it represents.
         last: PointInTime,
     },
-    /// All brokers were stopped, or so many nodes that nothing could go on.
+    /// All brokers were stopped, or so many nodes that nothing could continue.
     Stopped {
         /// The record with which the last of them left.
         since: PointInTime,
@@ -55,7 +55,7 @@ pub enum Situation {
         brokers: usize,
         /// Whether this node closed its log cleanly. If not, it was copied while running, or killed.
         closed: bool,
-        /// Whether the log goes on after that: an earlier moment was asked for.
+        /// Whether the log continues after that: an earlier moment was asked for.
         #[serde(skip)]
         goes_on: bool,
     },

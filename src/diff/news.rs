@@ -25,7 +25,7 @@ pub struct News {
 /// So many objects are named one by one; of more only the first are.
 const NAMED: usize = 20;
 
-/// Takes differences in the order in which a comparison finds them, and tells them in few lines. What it keeps does not
+/// Takes differences in the order in which a comparison finds them, and shows them in few lines. What it keeps does not
 /// grow with their number.
 #[derive(Debug)]
 pub struct Digest<'a> {

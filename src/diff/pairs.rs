@@ -44,7 +44,7 @@ impl<'a> Pair<'a> {
 }
 
 impl<'a> States<'a> {
-    /// The objects of these kinds, as far as they may differ: by kind and id. Partitions stand behind their topic.
+    /// The objects of these kinds, as far as they may differ: by kind and id. Partitions come after their topic.
     pub(super) fn pairs(self, kinds: Vec<Kind>) -> impl Iterator<Item = Pair<'a>> {
         let has = |kind| kinds.contains(&kind);
         let (topics, partitions) = (has(Kind::Topic), has(Kind::Partition));

@@ -31,7 +31,7 @@ impl fmt::Display for Owner {
 }
 
 impl Denied {
-    /// What an error on the way to a path stands for; nothing when the user who asks is not the reason.
+    /// What an error on the way to a path represents; nothing when the user who asks is not the reason.
     pub fn of(error: &io::Error, path: &Path) -> Option<Self> {
         (error.kind() == io::ErrorKind::PermissionDenied).then(|| Self::at(path))
     }

@@ -78,7 +78,7 @@ pub struct Event<'a> {
     pub about: About<'a>,
     /// The name of the record's schema, where a record says it.
     pub record: Option<&'static str>,
-    /// Where that record stands.
+    /// Where that record is.
     pub origin: Option<Origin>,
     /// Who led the epoch of the record, when the log says.
     pub leader: Option<NodeId>,

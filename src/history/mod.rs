@@ -28,7 +28,7 @@ use std::iter::Peekable;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Which part of a history is told.
+/// Which part of a history is reported.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Bounds {
     /// From this offset or time on.
@@ -58,7 +58,7 @@ pub struct History<'a, S> {
     bounds: Bounds,
     names: TopicNames<'a>,
     leaders: BTreeMap<Epoch, NodeId>,
-    /// What happened to the log and was not told yet, the earliest first.
+    /// What happened to the log and was not reported yet, the earliest first.
     notes: Peekable<std::vec::IntoIter<Event<'a>>>,
     sink: S,
     is_alone: bool,
@@ -83,7 +83,7 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
         }
     }
 
-    /// Goes on with what a log grew by: `before` is the state before it, and `files` are the new ones among
+    /// Continues with what a log grew by: `before` is the state before it, and `files` are the new ones among
     /// [`Log::passed_over`]. `met`: how many events there were.
     pub fn after(mut self, before: &'a Image, files: Range<usize>, met: u64) -> Self {
         let files = self.log.passed_over().get(files).unwrap_or_default();
@@ -175,7 +175,7 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
         let origin = self.log.origin(at);
         let (offset, time) = origin.as_ref().map_or((Offset(-1), None), |o| (o.offset, Some(o.time)));
         if origin.as_ref().is_some_and(|o| o.in_checkpoint) {
-            // The snapshot stands before everything that the log says after it.
+            // The snapshot comes before everything that the log says after it.
         } else if self.met > 0 {
             self.tell_notes(Some(offset));
         } else {
@@ -318,7 +318,7 @@ impl<'a, S: FnMut(&Event<'a>)> Observer for History<'a, S> {
     }
 
     fn unread(&mut self, at: RecordRef, problem: &Problem) {
-        // Only the bytes that a leftover stands behind tell what the record is about.
+        // Only the bytes before the leftover show what the record is about.
         let record = self.log.record(at).map(|record| record::read(record.value().unwrap_or_default()));
         if let Some(Err(record::Unread::Leftover(_, meant, _))) = record {
             self.tell_record(EventKind::Unread, at, &meant, &format!("{} [{}]", problem.summary, problem.code));

@@ -75,7 +75,7 @@ enum Cause {
         id: Uuid,
         count: u64,
     },
-    /// Nothing that the log tells.
+    /// Nothing that the log shows.
     Unknown,
 }
 
@@ -140,7 +140,7 @@ const SETTINGS: usize = 3;
 const TOGETHER: i64 = 1000;
 
 impl Story {
-    /// That of a log, to be given to a pass over it. Secrets are told only where they may be revealed.
+    /// That of a log, to be given to a pass over it. Secrets are reported only where they may be revealed.
     pub fn of(log: &Arc<Log>, bounds: Bounds, reveal: bool) -> Self {
         Self {
             empty: Image::empty(Arc::clone(log)),
@@ -160,7 +160,7 @@ impl Story {
         }
     }
 
-    /// Goes on with what the log has grown to.
+    /// Continues with what the log has grown to.
     pub fn go_on(&mut self, log: &Arc<Log>) {
         self.empty = Image::empty(Arc::clone(log));
     }
@@ -372,7 +372,7 @@ impl Story {
         self.tell("topic-deleted", at, Some(format!("topic:{name}")), format!("topic {name} deleted ({partitions})"));
     }
 
-    /// What is told in the words of a comparison.
+    /// What is reported in the words of a comparison.
     fn others(&mut self, at: RecordRef, change: &Change) {
         let mut told = Vec::new();
         differences_in(change, &self.empty, &mut |difference| {
@@ -389,7 +389,7 @@ impl Observer for Story {
     fn batch(&mut self, batch: &Batch<'_>) {
         self.in_snapshot = batch.in_checkpoint();
         self.batch = batch.header().base_offset;
-        // That of a control batch is told by its election, which needs the one before.
+        // That of a control batch is reported by its election, which needs the one before.
         if !batch.header().is_control() {
             self.now = Some(batch.header().max_timestamp);
         }

@@ -73,7 +73,7 @@ impl Image {
             }
             R::ZkMigrationState(r) => {
                 let before = self.migration;
-                // A state that is told again is as old as it was.
+                // A state that is reported again is as old as it was.
                 let since = before.filter(|(state, _)| *state == r.zk_migration_state);
                 let after = since.unwrap_or((r.zk_migration_state, at));
                 self.migration = Some(after);

@@ -19,7 +19,7 @@ use std::sync::Arc;
 pub enum Change {
     /// No effect on any object: a NoOpRecord, the deletion of what is not there.
     None,
-    /// A finalised feature level.
+    /// A finalized feature level.
     Feature {
         /// The feature.
         name: Arc<str>,

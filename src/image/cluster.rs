@@ -1,5 +1,5 @@
 //! Brokers and controllers: what `ClusterDelta`, `BrokerRegistration` and `ControllerRegistration` do,
-//! with the marks of controllers that left for good.
+//! with the marks of controllers that left permanently.
 
 use super::change::Change;
 use super::conflict::Conflict;
@@ -100,7 +100,7 @@ pub struct Controller {
     pub mark: Option<Mark>,
 }
 
-/// That a controller left for good: its registration names `__decommissioned_controller`.
+/// That a controller left permanently: its registration names `__decommissioned_controller`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Mark {
     /// The first record since the last unmarked registration that has the mark.

@@ -18,7 +18,7 @@ pub enum DecodedRecord<'a> {
     /// Read by a schema that was given: the typed reading has the fields that both know, by name.
     ByName(Reading<'a>, Box<Decoded<'a>>),
     /// Of a version that no schema knows; the newest known layout leaves no byte over, and that was
-    /// to be taken for good.
+    /// to be taken permanently.
     Assumed(Reading<'a>, Box<Decoded<'a>>, Frame<'a>),
     /// Of a type that only a given schema knows. It means nothing to an image.
     Named(Box<Decoded<'a>>),
@@ -112,7 +112,7 @@ impl<'a> DecodedRecord<'a> {
         }
     }
 
-    /// The frame as it stands in the value.
+    /// The frame as it is in the value.
     pub fn frame(&self) -> Option<Frame<'a>> {
         match self {
             Self::Typed(reading) => Some(reading.frame),

@@ -1,4 +1,4 @@
-//! A state that goes on with its log.
+//! A state that continues with its log.
 
 use super::observer::{NoObserver, Observer};
 use super::state::{Paused, State};
@@ -33,7 +33,7 @@ use std::time::Duration;
 /// ```
 ///
 /// A [`State`] that it gives is one of its own, as [`State::read`] makes them, and does not change; it
-/// shares all that did not change with the one before. To be told of each change, call
+/// shares all that did not change with the one before. To observe each change, call
 /// [`look`](Self::look) and then [`read`](Self::read) with an [`Observer`] instead of `advance`.
 #[derive(Debug)]
 pub struct Followed {
@@ -150,7 +150,7 @@ impl Followed {
         Ok(Some(news))
     }
 
-    /// Reads what was not read yet, and tells it to an observer, which it gives back.
+    /// Reads what was not read yet, and passes it to an observer, which it gives back.
     pub fn read<O: Observer>(&mut self, observer: O) -> O {
         let log = Arc::clone(&self.log);
         // Taken, not cloned: what only one image has is changed in place.

@@ -1,4 +1,4 @@
-//! The lists of brokers of a partition, for whoever asks millions whether a broker stands in one.
+//! The lists of brokers of a partition, for whoever asks millions whether a broker is in one.
 
 use super::partition::Partition;
 use super::records::Records;
@@ -20,8 +20,8 @@ pub enum BrokerList {
     LastKnownElr,
 }
 
-/// What a partition keeps of the ids in all its lists, so that few records have to be read to know who stands
-/// there: a bit for each id, of 23, and whether that tells all. A record in memory costs more than all else that
+/// What a partition keeps of the ids in all its lists, so that few records have to be read to know who is
+/// there: a bit for each id, of 23, and whether that shows all. A record in memory costs more than all else that
 /// is done with a partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Named(pub(super) u32);
@@ -56,7 +56,7 @@ impl Named {
         1 << (broker.cast_unsigned() % Self::IDS)
     }
 
-    /// Whether a broker stands in a list; nothing when only the record tells.
+    /// Whether a broker is in a list; nothing when only the record shows.
     #[inline]
     fn has(self, list: BrokerList, broker: i32) -> Option<bool> {
         if self.0 & Self::bit(broker) == 0 {
@@ -70,7 +70,7 @@ impl Named {
     }
 }
 
-/// Whether a broker stands in a list of a partition. The record is read only where nothing else tells.
+/// Whether a broker is in a list of a partition. The record is read only where nothing else shows.
 #[inline]
 pub(super) fn has(partition: &Partition, list: BrokerList, broker: i32, records: Records<'_>) -> bool {
     partition.named().has(list, broker).unwrap_or_else(|| read(partition, list, records).contains(&broker))
@@ -89,7 +89,7 @@ pub(super) fn read<'a>(partition: &Partition, list: BrokerList, records: Records
 
 fn from_record<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
     let at = partition.set_by(list);
-    // Most partitions were never changed: what stands behind the list in such a record is not read.
+    // Most partitions were never changed: what comes after the list in such a record is not read.
     let place = match list {
         BrokerList::Replicas => Some(0),
         BrokerList::Isr => Some(1),

@@ -244,7 +244,7 @@ impl Image {
         PartitionView::read(partition, self.records())
     }
 
-    /// Whether a broker stands in a list of a partition. Of millions that is told faster than their lists.
+    /// Whether a broker is in a list of a partition. For millions of them this is faster than reading the lists.
     #[inline]
     pub fn has_broker(&self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
         lists::has(partition, list, broker, self.records())

@@ -1,4 +1,4 @@
-//! What one pass over a log tells whoever listens: the one stream behind history, growth and following.
+//! What one pass over a log shows whoever listens: the one stream behind history, growth and following.
 
 use super::change::Change;
 use super::replay::Transaction;
@@ -15,7 +15,7 @@ pub trait Observer {
         Hears::All
     }
 
-    /// A batch begins. One that does not count for the state has nothing told of its records.
+    /// A batch begins. One that does not count for the state has no events for its records.
     fn batch(&mut self, batch: &Batch<'_>) {
         let _ = batch;
     }

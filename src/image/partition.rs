@@ -66,7 +66,7 @@ const UNDER_REPLICATED: u16 = 32;
 const LAST_SET_ISR: u16 = 64;
 /// The same of the leader.
 const LAST_SET_LEADER: u16 = 128;
-/// Above these bits of the flags stands the high half of [`Named`].
+/// Above these bits of the flags is the high half of [`Named`].
 const NAMED_FROM: u32 = 8;
 const _: () = assert!(NAMED_FROM + Named::BITS <= 2 * u16::BITS);
 

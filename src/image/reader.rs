@@ -95,7 +95,7 @@ impl<'a, O: Observer> Reader<'a, O> {
         if batch.in_checkpoint() { &mut self.learnt.checkpoint } else { &mut self.learnt.tally }
     }
 
-    /// Counts a record of a type, or of none that can be told.
+    /// Counts a record of a type, or of an unreadable type.
     fn count(&mut self, batch: &Batch<'_>, control: bool, kind: Option<i16>, bytes: u64) {
         self.observer.record();
         match kind {

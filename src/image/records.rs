@@ -35,7 +35,7 @@ impl<'a> Records<'a> {
         record::read(value).ok().map(|reading| reading.record)
     }
 
-    /// The value of the record at a handle, or what stands in for it.
+    /// The value of the record at a handle, or what substitutes for it.
     #[inline]
     pub(super) fn value(self, at: RecordRef) -> Option<&'a [u8]> {
         match self.0.stand_in(at) {
@@ -109,7 +109,7 @@ impl<'a> Records<'a> {
         PartitionView::read(partition, self)
     }
 
-    /// Whether a broker stands in a list of a partition. Of millions that is told faster than their lists.
+    /// Whether a broker is in a list of a partition. For millions of them this is faster than reading the lists.
     #[inline]
     pub fn has_broker(self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
         lists::has(partition, list, broker, self)

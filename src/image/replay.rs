@@ -43,7 +43,7 @@ pub struct Transaction {
     pub name: Option<String>,
     /// The BeginTransactionRecord.
     pub begin: RecordRef,
-    /// How many records stand in it, its begin and end not counted.
+    /// How many records are in it, its begin and end not counted.
     pub records: usize,
     pub end: TransactionEnd,
 }
@@ -69,7 +69,7 @@ impl Replay {
         Self { image, waiting: Vec::new(), open: None, closed: Vec::new(), aborted_in_batch: None }
     }
 
-    /// Has the image go on with a log that has all of its own, in the same places.
+    /// Has the image continue with a log that has all of its own, in the same places.
     pub(super) fn go_on(&mut self, log: Arc<Log>) {
         self.image.log = log;
     }

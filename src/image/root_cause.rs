@@ -1,4 +1,4 @@
-//! What only the end of reading tells of problems: which of them follow from damage before them, which
+//! What only the end of reading reveals about problems: which of them follow from damage before them, which
 //! a start of Kafka would not come to, and whether the rest would load without a record.
 
 use super::Image;
@@ -75,7 +75,7 @@ fn removed(problems: &mut Problems, log: &Log) {
     });
 }
 
-/// Where something stands, in reading order: the file's place in the log, and the byte.
+/// Where something is, in reading order: the file's place in the log, and the byte.
 type At = (usize, Position);
 
 fn at(log: &Log, place: &Place) -> Option<At> {
@@ -138,7 +138,7 @@ fn short(place: &Place) -> Place {
 
 /// Says of each record at which a controller stops whether everything after it loads.
 fn rest(problems: &mut Problems, image: &Image) {
-    // Those that are only counted stand behind those that are kept.
+    // Those that are only counted come after those that are kept.
     let mut later = problems.counts().any(|(code, _, count)| count > Problems::KEPT && stops(code));
     let log = image.log();
     let stops: Vec<bool> = problems.kept().iter().map(|problem| problem.rest_loads.is_some()).collect();
@@ -385,7 +385,7 @@ fn value_at<'a>(log: &'a Log, place: &Place) -> Option<&'a [u8]> {
     let path = place.file.as_ref()?;
     let file = log.files().iter().find(|f| f.path() == path)?;
     let direct = RecordRef::new(file.buffer(), place.position?).and_then(|r| log.record(r));
-    // The records of a compressed batch stand in a buffer of their own.
+    // The records of a compressed batch are in a buffer of their own.
     let record = direct.or_else(|| log.at_place(place)?.1)?;
     let in_log = matches!(file.kind(), FileKind::Segment { .. });
     (!in_log || Some(record.offset()) == place.offset).then(|| record.value()).flatten()

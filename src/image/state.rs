@@ -96,7 +96,7 @@ pub struct Pass<'a, O> {
     replay: Replay,
 }
 
-/// A pass between two of its records. It goes on when its log has grown.
+/// A pass between two of its records. It continues when its log has grown.
 #[derive(Clone, Debug)]
 pub(super) struct Paused {
     learnt: Learnt,
@@ -113,7 +113,7 @@ impl Paused {
         Self { learnt: Learnt::nothing(log, takes), replay }
     }
 
-    /// Goes on, over the log that it was paused in or what that has grown to.
+    /// Continues, over the log that it was paused in or what that has grown to.
     pub(super) fn go_on<O: Observer>(mut self, log: &Arc<Log>, observer: O) -> Pass<'_, O> {
         self.replay.go_on(Arc::clone(log));
         Pass { log, reader: Reader::new(log, self.learnt, observer), replay: self.replay }
@@ -125,7 +125,7 @@ impl Paused {
 }
 
 impl<'a, O: Observer> Pass<'a, O> {
-    /// A pass that stands before the first record, with whoever listens to it.
+    /// A pass positioned before the first record, with whoever listens to it.
     pub fn new(log: &'a Arc<Log>, observer: O) -> Self {
         Self::taking(log, observer, |_| true)
     }
@@ -139,7 +139,7 @@ impl<'a, O: Observer> Pass<'a, O> {
         self.read_batches(0..self.log.batch_count());
     }
 
-    /// Reads some batches, which follow the last one that was read, and tells how far it is in the log, in bytes.
+    /// Reads some batches, which follow the last one that was read, and shows how far it is in the log, in bytes.
     /// Whether it came to their end.
     pub fn read_with_progress(&mut self, batches: Range<usize>, progress: &dyn Progress) -> bool {
         let (log, end) = (self.log, batches.end);
@@ -182,7 +182,7 @@ impl<'a, O: Observer> Pass<'a, O> {
         &self.replay
     }
 
-    /// Stops, to go on later.
+    /// Stops, to continue later.
     pub(super) fn pause(self) -> (Paused, O) {
         let paused = Paused { learnt: self.reader.learnt, replay: self.replay };
         (paused, self.reader.observer)
@@ -223,7 +223,7 @@ impl<'a, O: Observer> Pass<'a, O> {
     }
 }
 
-/// The batches from a place on that are read between two looks whether to go on.
+/// The batches from a place on that are read between two looks whether to continue.
 pub(super) fn next_piece(log: &Log, at: usize, end: usize) -> Range<usize> {
     /// Those of a snapshot may have 8 MiB each.
     const IN_CHECKPOINT: usize = 4;

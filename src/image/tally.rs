@@ -67,7 +67,7 @@ impl Tally {
         self.control.iter().map(|(&key, &tally)| (key, tally))
     }
 
-    /// Records whose type cannot be told.
+    /// Records whose type is unreadable.
     pub fn unframed(&self) -> TypeTally {
         self.unframed
     }

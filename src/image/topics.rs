@@ -103,7 +103,7 @@ pub struct Topics {
 // foldhash: ids and names are hashed millions of times, and SipHash takes a tenth of the opening.
 type HashMap<K, V> = std::collections::HashMap<K, V, foldhash::fast::RandomState>;
 
-/// Where a topic stands in [`Slots`].
+/// Where a topic is in [`Slots`].
 type Slot = u32;
 
 /// A change of a partition that waits.
@@ -375,7 +375,7 @@ impl Topics {
     }
 
     /// Applies changes topic by topic, and those of each topic in their order: one by one they would cost several times
-    /// as much, for topics, partitions and their records lie far apart in memory. Gives those that cannot apply, in the
+    /// as much, for topics, partitions and their records are far apart in memory. Gives those that cannot apply, in the
     /// order of all.
     pub(super) fn change_partitions(&mut self, mut waiting: Vec<Waiting>, records: Records<'_>) -> Vec<Conflict> {
         let (sums, mut conflicts) = change_all(&mut self.topics.slots, 0, &mut waiting, records);

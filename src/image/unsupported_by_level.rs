@@ -10,7 +10,7 @@ use crate::record::Frame;
 use crate::source::RecordRef;
 
 /// The first object of each kind that the level has no place for.
-// Kafka: MetadataLoader.initializeNewPublishers writes the image anew at its level before anyone gets it, and
+// Kafka: MetadataLoader.initializeNewPublishers writes the image again at its level before anyone gets it, and
 // ImageWriterOptions throws for what would be lost.
 pub(super) fn report(log: &Log, image: &Image, problems: &mut Problems) {
     let Some((level, set)) = image.features().metadata_version() else {

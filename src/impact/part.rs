@@ -16,7 +16,7 @@ pub enum Part {
     Controller(i32),
     /// All brokers of a rack.
     Rack(String),
-    /// A log dir of a broker, by its id.
+    /// A log directory of a broker, by its id.
     Directory(Uuid),
 }
 
@@ -145,7 +145,7 @@ impl Gone {
                     let of_rack = racks(image).filter(|(_, rack)| rack.as_ref() == Some(name));
                     let ids: Vec<i32> = of_rack.map(|(id, _)| id).collect();
                     gone.brokers.extend(&ids);
-                    // A combined node stands where its broker does.
+                    // A combined node is in the rack of its broker.
                     gone.controllers.extend(ids.iter().filter(|id| is_controller(id)));
                     !ids.is_empty()
                 }
@@ -163,14 +163,14 @@ impl Gone {
                 return Err(NotAPart(format!("there is no {part}{}", known(image, part))));
             }
         }
-        // Kafka: LogManager.handleLogDirFailure halts a broker without any log dir.
+        // Kafka: LogManager.handleLogDirFailure halts a broker without any log directory.
         for (id, all) in directories(image) {
             if !all.is_empty() && all.iter().all(|dir| gone.directories.contains(dir)) {
                 gone.brokers.insert(id);
                 gone.controllers.extend(Some(id).filter(is_controller));
             }
         }
-        // Who names a controller beside a rack tells which of them stand there.
+        // Who names a controller beside a rack shows which of them are there.
         let names_controllers = |part: &Part| match part {
             Part::Controller(_) => true,
             Part::Node(id) => !is_broker(id),

@@ -1,12 +1,12 @@
 //! metadata.version: its levels, what each gates, and which release knows it.
 //!
 //! Kafka: `MetadataVersion` of 4.4.0 for levels 7 to 34, of 3.9.2 for those below, and of 3.3 to 4.4
-//! for which release calls which level unstable. What stands here of 4.5 is a draft: see [`NEXT`].
+//! for which release calls which level unstable. What is here of 4.5 is a draft: see [`NEXT`].
 
 use super::releases::Release;
 use std::fmt;
 
-/// The name under which metadata.version stands among features.
+/// The name under which metadata.version is among features.
 pub const METADATA_VERSION: &str = "metadata.version";
 
 /// A level of metadata.version.
@@ -26,7 +26,7 @@ pub struct Level {
     /// The version of PartitionRecord, and below [`GIVEN_LEADER_EPOCHS`] also of PartitionChangeRecord.
     pub partition: i16,
     /// The release before the level's own that already knows it, as unstable. What an unstable level
-    /// stands for may differ from what was released: 3.9 has 22 for what 4.0 has as 23.
+    /// represents may differ from what was released: 3.9 has 22 for what 4.0 has as 23.
     pub unstable_in: Option<Release>,
     /// What it brings, in a few words.
     pub gates: &'static str,
@@ -128,7 +128,7 @@ pub const DIRECTORIES: i16 = 17;
 /// The first level at which partitions can have eligible leader replicas.
 pub const ELR: i16 = 23;
 
-/// From here brokers tell of cordoned log directories: 4.3-IV0.
+/// From here brokers report cordoned log directories: 4.3-IV0.
 pub const CORDONED_DIRECTORIES: i16 = 30;
 
 /// From here a controller's registration can be deleted: 4.4-IV2.

@@ -1,6 +1,6 @@
 //! The mark of a decommissioned controller: an entry in the Features list of its registration.
 
-/// The name of the entry. No feature of that name exists and none can be finalised.
+/// The name of the entry. No feature of that name exists and none can be finalized.
 pub const DECOMMISSIONED: &str = "__decommissioned_controller";
 
 /// The range with which the mark is written.

@@ -1,7 +1,7 @@
 //! Decides what is secret. Nothing else may: whoever shows, writes or hexes a value asks here, and
 //! shows [`REDACTED`] instead unless the user asked to reveal.
 //!
-//! When in doubt it hides: a value shown by mistake is out for good, one hidden by mistake is a flag
+//! When in doubt it hides: a value shown by mistake is out permanently, one hidden by mistake is a flag
 //! away.
 
 mod names;
@@ -13,7 +13,7 @@ use crate::schema::{self, Schemas, Struct};
 use std::collections::HashSet;
 use std::sync::OnceLock;
 
-/// What stands in the place of a secret.
+/// What is in the place of a secret.
 // Kafka: RecordRedactor, MetadataNode.
 pub const REDACTED: &str = "[redacted]";
 
@@ -52,15 +52,15 @@ pub fn is_secret_field(record: &str, field: &str) -> bool {
     record == "UserScramCredentialRecord" && matches!(field, "Salt" | "StoredKey" | "ServerKey")
 }
 
-/// Whether a record value must be hidden as a whole when its fields cannot be told apart or trusted:
-/// it does not decode, has bytes left over or unknown tags, or stands in a damaged batch. `None` is a
+/// Whether a record value must be hidden as a whole when its fields cannot be distinguished or trusted:
+/// it does not decode, has bytes left over or unknown tags, or is in a damaged batch. `None` is a
 /// value whose type itself cannot be read.
 ///
 /// ConfigRecord (4) and UserScramCredentialRecord (11) carry secrets. RegisterBrokerRecord (0) carries
 /// static configs from version 5 on, where a broker of another make may report any key; all its versions
 /// are hidden, for a damaged version number, and the unknown tag under which an older version would carry
 /// them, cannot be trusted either. Those of types that no release has are shown: they are evidence, and
-/// nothing else tells what they are.
+/// nothing else shows what they are.
 pub fn hides_whole_value(api_key: Option<i16>) -> bool {
     api_key.is_none_or(carries_secrets)
 }
@@ -121,7 +121,7 @@ fn is_password(key: &str) -> bool {
     configs::config(Scope::Broker, key).is_some_and(|c| c.kind == Type::Password)
 }
 
-/// The keys that a prefixed key may stand for: what follows one of the places where the prefix may
+/// The keys that a prefixed key may represent: what follows one of the places where the prefix may
 /// end. A listener's or provider's name may itself hold points, so every point is such a place.
 fn behind_points(rest: &str) -> impl Iterator<Item = &str> {
     rest.match_indices('.').filter_map(|(at, point)| rest.get(at.saturating_add(point.len())..))

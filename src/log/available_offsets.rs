@@ -1,5 +1,5 @@
-//! Which moments of a directory can be asked for: from where the log or one of the snapshots tells the
-//! state, up to where the log goes on without a hole.
+//! Which moments of a directory can be asked for: from where the log or one of the snapshots shows the
+//! state, up to where the log continues without a hole.
 
 use super::expand::Limits;
 use super::scan::{Ends, ends, scan};

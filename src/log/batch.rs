@@ -7,7 +7,7 @@ use std::fmt;
 
 /// Bytes before those that the size field counts: the offset and the size itself.
 pub(crate) const OVERHEAD: u64 = 12;
-/// Where the magic stands, the same for every magic.
+/// Where the magic is, the same for every magic.
 pub(crate) const MAGIC_AT: usize = 16;
 /// Bytes of a header of magic 2; the records follow.
 pub(crate) const HEADER: u64 = 61;
@@ -74,7 +74,7 @@ named! {
     }
 }
 
-/// The header of a batch as it stands on disk. Batches of magic 0 and 1 have the fields that theirs
+/// The header of a batch as it is on disk. Batches of magic 0 and 1 have the fields that theirs
 /// give, see [`super::legacy`].
 // Kafka: DefaultRecordBatch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

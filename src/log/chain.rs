@@ -56,7 +56,7 @@ impl Opened {
 /// Says what is wrong with a snapshot by itself.
 pub(crate) fn check_checkpoint(file: &Opened, problems: &mut Problems) {
     let place = Place::file(Arc::clone(&file.path));
-    // What is wrong with a first batch that nobody can trust, or that is not there, is told as such.
+    // What is wrong with a first batch that nobody can trust, or that is not there, is reported as such.
     let first = file.scan.entries.first();
     if file.ends.header.is_none() && first.is_some_and(Entry::is_trusted) {
         problems.push(
@@ -68,7 +68,7 @@ pub(crate) fn check_checkpoint(file: &Opened, problems: &mut Problems) {
     let begun = file.kind.end().is_some_and(|end| end > Offset(0));
     let sound = file.scan.entries.iter().all(Entry::is_trusted);
     let hollow = file.is_complete() && begun && sound && !file.has_data();
-    // The footer is the last record, so it tells nothing when the tail could not be read.
+    // The footer is the last record, so it shows nothing when the tail could not be read.
     if !file.ends.footer {
         problems.push(
             Problem::new(
@@ -378,7 +378,7 @@ pub(crate) fn misdated(checkpoint: &Opened, segments: &[Opened], source: &Source
     let (mut last, mut first) = (None, None);
     for (file, entry) in newest_first {
         let header = entry.header(source.bytes(file.buffer));
-        // Where the log has the last offset of the snapshot, the batch there tells more.
+        // Where the log has the last offset of the snapshot, the batch there shows more.
         let is_later = |h: &BatchHeader| h.max_timestamp > contained && h.last_offset() < end;
         let Some(header) = header.filter(is_later) else {
             break;
@@ -389,7 +389,7 @@ pub(crate) fn misdated(checkpoint: &Opened, segments: &[Opened], source: &Source
     let (Some((file, entry, last)), Some(first)) = (last, first) else {
         return;
     };
-    // Such a log stays, and that they do not fit is told already.
+    // Such a log stays, and that they do not fit is reported already.
     if checkpoint.kind.epoch().is_some_and(|epoch| last.epoch > epoch) {
         return;
     }

@@ -1,7 +1,7 @@
-//! Which snapshot of a directory the state rests on, and why the others are passed over.
+//! Which snapshot of a directory the state rests on, and why the others are skipped.
 //!
 //! It is the newest complete one. When that is damaged, an older one may lead to the same state, together
-//! with a log that has all of what lies between them; so may the log alone.
+//! with a log that has all of what is between them; so may the log alone.
 
 use super::chain::{Opened, check_checkpoint};
 use super::checkpoint_probe::glance;
@@ -97,7 +97,7 @@ pub(super) fn choose(
         let Some(mut opened) = reader.try_read(path, Content::Checkpoint)? else {
             continue;
         };
-        // What an empty file is, only its name tells.
+        // What an empty file is, only its name shows.
         opened.kind = kind;
         if options.at.is_some_and(|at| !at.covers(&opened, last)) {
             reader.pass(path, "checkpoint", IgnoredFile::LATER);
@@ -112,7 +112,7 @@ pub(super) fn choose(
         }
     }
     let mut choice = around_damage(reader, checkpoint, damaged, segments);
-    // Where nothing else tells what was before the log, what is there of the newest of them is shown
+    // Where nothing else shows what was before the log, what is there of the newest of them is shown
     // rather than nothing. Kafka loads it too: it looks at names alone.
     let covers = |file: &Opened| start.is_none_or(|start| file.kind.end() >= Some(start));
     let lacking = start != Some(Offset(0)) && !choice.checkpoint.as_ref().is_some_and(covers);
@@ -208,7 +208,7 @@ fn earliest_first(newest_first: &[(Epoch, Offset, PathBuf)], start: Offset) -> V
     covering.into_iter().rev().chain(others).collect()
 }
 
-/// Whether all that stands in a snapshot can be applied.
+/// Whether all that is in a snapshot can be applied.
 fn is_whole(file: &Opened) -> bool {
     let readable = |entry: &Entry| entry.is_trusted() && !entry.is(Entry::ABSENT);
     file.scan.tail == Tail::None && file.scan.entries.iter().all(readable)

@@ -14,7 +14,7 @@ const ZSTD_WINDOW_LOG: u32 = 23;
 pub enum InflateFault {
     /// They would be more than this many bytes.
     TooLarge(u64),
-    /// The codec number stands for nothing.
+    /// The codec number represents nothing.
     UnknownCodec(u8),
     /// The decompressor refuses the bytes; its words.
     Bad(String),
@@ -86,7 +86,7 @@ fn zstd(bytes: &[u8]) -> io::Result<zstd::stream::read::Decoder<'_, &[u8]>> {
 /// What is kept of a stream before it is known how much there is. Few batches are longer.
 const AT_ONCE: u64 = 1 << 20;
 
-/// Reads a stream that can be begun anew. Of one that gives too much next to nothing is kept, and a long
+/// Reads a stream that can be begun again. Of one that gives too much next to nothing is kept, and a long
 /// one takes what it holds and no more, which a vector that grows would exceed.
 fn read<R: Read>(begin: impl Fn() -> io::Result<R>, limit: u64) -> Result<Vec<u8>, InflateFault> {
     let beyond = limit.saturating_add(1);

@@ -16,7 +16,7 @@ use std::path::Path;
 /// A batch of a file.
 type At<'a> = (&'a Opened, &'a Entry);
 
-/// Where the walk stands.
+/// Where the walk is.
 #[derive(Default)]
 struct Walk<'a> {
     /// The offset that should come next, when that is known.
@@ -27,9 +27,9 @@ struct Walk<'a> {
     risen: Option<(At<'a>, Epoch)>,
     /// A problem that explains why offsets are missing; it takes them up when the next batch is met.
     hole: Option<Problem>,
-    /// A batch that does not begin where it should: the next one tells whether only its number is wrong.
+    /// A batch that does not begin where it should: the next one shows whether only its number is wrong.
     astray: Option<Astray<'a>>,
-    /// A batch that cannot be trusted and begins where it should: the next one tells what it held.
+    /// A batch that cannot be trusted and begins where it should: the next one shows what it held.
     doubtful: Option<At<'a>>,
     /// What such batches held, by file and place.
     held: BTreeMap<(&'a Path, Position), (Offset, Offset)>,
@@ -50,14 +50,14 @@ pub(super) fn follow<'a>(files: &'a [Opened], problems: &mut Problems) -> BTreeS
     follow_on(None, files, problems)
 }
 
-/// The same of files that go on after this batch.
+/// The same of files that continue after this batch.
 pub(super) fn follow_on<'a>(after: Option<&Entry>, files: &'a [Opened], problems: &mut Problems) -> BTreeSet<&'a Path> {
     let after = after.filter(|entry| entry.is_trusted());
     let mut walk =
         Walk { next: after.map(Entry::next_offset), epoch: after.map(|entry| entry.epoch), ..Walk::default() };
     for (place, file) in files.iter().enumerate() {
         problems.extend(file.scan.problems.clone());
-        // Those behind a hole are told by the problem of the hole.
+        // Those behind a hole are reported by the problem of the hole.
         let reached = file.scan.entries.iter();
         for entry in reached.take_while(|e| !e.is(Entry::OFFERED)) {
             walk.step((file, entry), problems);
@@ -73,7 +73,7 @@ pub(super) fn follow_on<'a>(after: Option<&Entry>, files: &'a [Opened], problems
         let grows = last && !file.kind.is_checkpoint();
         let tail = tail_problem(&file.scan, &file.path, file.size, (last, grows), walk.next);
         match tail {
-            // Zero bytes stand for no offsets.
+            // Zero bytes represent no offsets.
             Some(problem) if file.scan.tail == Tail::Zero => problems.push(problem),
             Some(problem) => walk.hole = Some(problem),
             None => {}
@@ -127,7 +127,7 @@ impl<'a> Walk<'a> {
         self.epoch((file, entry), problems);
     }
 
-    /// Whether the batch before has only a wrong number: this one goes on where it should have ended.
+    /// Whether the batch before has only a wrong number: this one continues where it should have ended.
     fn number(&mut self, entry: &Entry, problems: &mut Problems) {
         let Some(Astray { at, due, problem }) = self.astray.take() else {
             return;
@@ -187,7 +187,7 @@ impl<'a> Walk<'a> {
         let (file, entry) = at;
         let base = entry.base_offset;
         let Some(next) = self.next else {
-            // Only the name of the file tells; that it differs has a problem of its own.
+            // Only the name of the file shows; that it differs has a problem of its own.
             let first = file.scan.entries.first();
             let first = first.is_some_and(|first| std::ptr::eq(first, entry));
             return match file.kind {

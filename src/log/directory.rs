@@ -100,7 +100,7 @@ fn without_log(storage: &Files, path: &Path) -> Option<PathBuf> {
     })
 }
 
-/// Opens what a directory has instead of a metadata folder: in an archive the one file with metadata.
+/// Opens what a directory has instead of a metadata directory: in an archive the one file with metadata.
 fn open_only_file(path: &Path, storage: &Files, options: &Options) -> Result<Log> {
     let Some(archive) = storage.archive() else {
         return Err(Error::new(ErrorKind::NoMetadata, Place::file(path)));
@@ -166,7 +166,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads one file and tells what it is.
+    /// Reads one file and shows what it is.
     fn read(&mut self, path: &Path) -> Result<(Content, Opened)> {
         let path: Arc<Path> = path.into();
         let opening = self.options.opening;
@@ -349,7 +349,7 @@ impl<'a> Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// The name of the newest snapshot that is marked for deletion and still tells the state at an offset or
+    /// The name of the newest snapshot that is marked for deletion and still shows the state at an offset or
     /// after it.
     pub(super) fn deleted_checkpoint(&self, start: Offset) -> Option<&str> {
         let deleted = self.passed_over.iter().filter_map(|passed| {
@@ -561,7 +561,7 @@ fn nothing_left(folder: &Path, reader: &Reader<'_>, before: usize) -> Error {
     }
 }
 
-/// Reads the beginning of a file and tells what it is.
+/// Reads the beginning of a file and shows what it is.
 pub(crate) fn peek(storage: &Files, path: &Path) -> Result<Content> {
     /// Enough for the first batches of any log.
     const PEEKED: u64 = 256 << 10;

@@ -29,7 +29,7 @@ pub(crate) struct Limits {
     refused: u32,
 }
 
-/// Bytes on disk of compressed batches that [`Options::max_expanded`] stands for: 1 MiB.
+/// Bytes on disk of compressed batches that [`Options::max_expanded`] represents: 1 MiB.
 const AT_FIRST: u64 = 1 << 20;
 /// What each compressed byte beyond those allows. Metadata compresses to a tenth or so, and a record of
 /// a hundred bytes costs some seven hundred.

@@ -10,7 +10,7 @@ use std::sync::Arc;
 pub enum FileKind {
     /// A segment of the log.
     Segment {
-        /// Its base offset: from the name, or of its first batch when the name tells none.
+        /// Its base offset: from the name, or of its first batch when the name shows none.
         base: Offset,
     },
     /// A snapshot.
@@ -77,7 +77,7 @@ impl FileKind {
         }
     }
 
-    /// Whether Kafka can find a batch by its last offset in a file of this kind: in a segment it has to lie within
+    /// Whether Kafka can find a batch by its last offset in a file of this kind: in a segment it has to appear within
     /// 2^31 of the name.
     // Kafka: LogSegment.ensureOffsetInRange.
     pub fn can_hold(self, offset: Offset) -> bool {

@@ -41,7 +41,7 @@ pub enum News {
     /// handles into that one lead to the same records in this one.
     More(Log),
     /// What was read is not what is there now: the node cut its log, or has another in its place, as after
-    /// fetching a snapshot; or the log got its first data. It was opened anew, and handles into the one
+    /// fetching a snapshot; or the log got its first data. It was opened again, and handles into the one
     /// before mean nothing in it.
     Other(Log, Diverged),
 }
@@ -58,7 +58,7 @@ pub struct Diverged {
 }
 
 impl Diverged {
-    /// Whether something of the one before is not in the new one, or the new one does not go on from it.
+    /// Whether something of the one before is not in the new one, or the new one does not continue from it.
     pub fn is_loss(&self) -> bool {
         self.at < self.ended || self.begins.is_some()
     }
@@ -68,7 +68,7 @@ impl Follower {
     /// A follower of a log that was opened with these options.
     ///
     /// # Errors
-    /// When it cannot grow: it is a snapshot, stands in an archive, or was opened for one moment.
+    /// When it cannot grow: it is a snapshot, is in an archive, or was opened for one moment.
     pub fn new(log: &Log, options: &Options) -> Result<Self> {
         let cannot = |what: &str| {
             let kind = ErrorKind::Usage(format!("{what}, so it cannot be followed"));
@@ -124,7 +124,7 @@ impl Follower {
             Ok(Some(piece)) => pieces.push(piece),
             Ok(None) => {}
             Err(Lost::Other) => return self.again(log).map(Some),
-            // It was deleted after all of it had been read, and the log goes on elsewhere.
+            // It was deleted after all of it had been read, and the log continues elsewhere.
             Err(Lost::Gone) if later.first().map(|next| next.0) == log.log_end() => {}
             Err(Lost::Gone) => return self.again(log).map(Some),
             Err(Lost::Error(error)) => return Err(error),
@@ -145,7 +145,7 @@ impl Follower {
         Ok(Some(News::More(log.grown(&pieces, cut, checkpoints))))
     }
 
-    /// Opens the log anew, and tells what it has of the one before.
+    /// Opens the log again, and shows what it has of the one before.
     fn again(&mut self, before: &Log) -> Result<News> {
         let log = Log::open(before.path(), &self.options)?;
         self.limits = Limits::new(log.storage(), &self.options);
@@ -155,7 +155,7 @@ impl Follower {
             _ => None,
         });
         let end = before.end().unwrap_or(Offset(0));
-        // Without a batch in common a snapshot stands for what was before its first one.
+        // Without a batch in common a snapshot represents what was before its first one.
         let at = common_end(before, &log).unwrap_or(begins.map_or(end, |begins| begins.min(end)));
         let begins = begins.filter(|begins| *begins > at);
         let parted = Diverged { ended: end, at, begins };
@@ -250,7 +250,7 @@ pub(super) fn open(source: &Source, path: &Path) -> Result<BufferId> {
     Ok(buffer)
 }
 
-/// Adds the bytes of a file from one place up to another to its buffer, and tells how many they are:
+/// Adds the bytes of a file from one place up to another to its buffer, and returns how many they are:
 /// whole batches, or all there are when none may be `doubted`.
 fn read(
     source: &Source,
@@ -347,7 +347,7 @@ impl Log {
                 }
             }
         }
-        // Buffers count up, so that these stand behind all that were there.
+        // Buffers count up, so that these come after all that were there.
         owners.sort_unstable_by_key(|owner| owner.0);
         let mut passed_over = self.passed_over.clone();
         passed_over.extend(checkpoints);

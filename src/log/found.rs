@@ -88,7 +88,7 @@ pub struct Suspect {
 pub enum Fault {
     /// The CRC of its bytes is not the one that it has.
     Crc {
-        /// As it stands in the header.
+        /// As it is in the header.
         stored: u32,
         /// That of the bytes.
         computed: u32,

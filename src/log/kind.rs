@@ -46,7 +46,7 @@ impl Content {
     }
 }
 
-/// Tells what a scanned file is.
+/// Reports what a scanned file is.
 pub(crate) fn of(storage: &Files, path: &Path, source: &Source, bytes: &[u8], scan: &Scan, ends: Ends) -> Content {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let named = FileKind::of_name(&name);
@@ -243,7 +243,7 @@ fn rising(bytes: &[u8], size: usize, read: impl Fn(&mut Cursor<'_>) -> Option<(i
         if before.is_some() && (a, b) == (0, 0) {
             return chunks.flatten().all(|byte| *byte == 0);
         }
-        // The first entry of an offset index may stand at position 0.
+        // The first entry of an offset index may appear at position 0.
         if a <= 0 || b < 0 || before.is_some_and(|(x, y)| a <= x || b <= y) {
             return false;
         }

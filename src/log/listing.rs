@@ -1,4 +1,4 @@
-//! The names in a metadata folder: which of them are segments and snapshots, and which are passed over.
+//! The names in a metadata directory: which of them are segments and snapshots, and which are skipped.
 
 use super::truncation_evidence::Traces;
 use super::{FileKind, IgnoredFile, misnamed};

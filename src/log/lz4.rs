@@ -1,4 +1,4 @@
-//! LZ4 frames as Kafka reads them: blocks that stand for themselves, one frame a batch.
+//! LZ4 frames as Kafka reads them: independent blocks, one frame a batch.
 //!
 //! `lz4_flex` has a reader of frames too, which for each one fills a buffer of the size that the frame
 //! announces: a file of small batches that announce 4 MiB each would take half a minute.
@@ -16,9 +16,9 @@ const BLOCK_CHECKSUM: u8 = 0b0001_0000;
 const CONTENT_SIZE: u8 = 0b0000_1000;
 /// The bits that no version has given a meaning yet, and the dictionary, which Kafka does not know either.
 const RESERVED: u8 = 0b0000_0011;
-/// Of the length of a block: its bytes stand as they are.
+/// Of the length of a block: its bytes are uncompressed.
 const STORED: u32 = 1 << 31;
-/// More than this no byte of a block can stand for: it says how much longer a match is.
+/// More than this no byte of a block can represent: it says how much longer a match is.
 const MOST_OF_A_BYTE: usize = 255;
 
 /// Reads the one frame that the records of a batch are.

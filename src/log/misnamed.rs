@@ -89,8 +89,8 @@ pub(super) fn behind(storage: &Files, folder: &Path, end: Offset) -> Option<Stri
     Some(format!("rename {name} to {right}{hurry}: it has the log up to offset {}", next.plus(-1)))
 }
 
-/// That a log dir has its metadata under another name than Kafka looks for.
-// Kafka: KafkaRaftLog makes the directory anew; LogManager throws at one that is not that of a partition.
+/// That a log directory has its metadata under another name than Kafka looks for.
+// Kafka: KafkaRaftLog makes the directory again; LogManager throws at one that is not that of a partition.
 pub(super) fn renamed(storage: &Files, folder: &Path) -> Option<Problem> {
     let name = folder.file_name().filter(|name| *name != METADATA_FOLDER)?;
     let log_dir = folder.parent()?;

@@ -13,7 +13,7 @@ impl Log {
     }
 
     /// Whether damage may have taken a record. What is left of a snapshot that was cut is all that Kafka has,
-    /// too, and what the snapshot stands for need not be read in the log.
+    /// too, and what the snapshot represents need not be read in the log.
     pub(crate) fn hides_records(&self, problem: &Problem) -> bool {
         let checkpoint = self.checkpoint().map(|file| file.path());
         let in_checkpoint = problem.place.file.as_ref() == checkpoint;

@@ -119,7 +119,7 @@ pub enum Base {
     Newest,
     /// The one that leaves most of the log to be applied: none at all when the log begins at offset 0,
     /// else the oldest complete one that covers the beginning of the log. It leads to the same state,
-    /// unless the log has holes, and tells how that came about.
+    /// unless the log has holes, and shows how that came about.
     Earliest,
     /// The newest complete one that ends at this offset or earlier, so that the log from there on is applied.
     Before(Offset),
@@ -156,17 +156,17 @@ pub struct IgnoredFile {
     pub path: Arc<Path>,
     /// What it is, in words.
     pub kind: String,
-    /// Why it is passed over, in words.
+    /// Why it is skipped, in words.
     pub why: String,
 }
 
 impl IgnoredFile {
-    /// Why a snapshot is passed over that ends behind the moment for which the others were chosen.
+    /// Why a snapshot is skipped that ends behind the moment for which the others were chosen.
     const LATER: &str = "later than the requested time or offset";
     /// The same when a later moment is looked at since.
     const LED_TO: &str = "an older one and the log give the same state";
 
-    /// Says it anew for another moment.
+    /// Says it again for another moment.
     fn seen_from(&mut self, until: Option<Offset>) {
         if self.why != Self::LATER && self.why != Self::LED_TO {
             return;
@@ -216,12 +216,12 @@ pub struct Log {
 }
 
 impl Log {
-    /// Opens a metadata directory, a directory or archive with one in reach, or one segment or snapshot.
-    /// What a file is, its content tells before its name does.
+    /// Opens a metadata directory, a directory or archive that contains one, or one segment or snapshot.
+    /// What a file is, its content shows before its name does.
     ///
     /// # Errors
     /// When the operating system refuses; when a file is something else than metadata; when no
-    /// metadata directory is in reach, or several are; when the directory changes all the time.
+    /// metadata directory is available, or several are; when the directory changes all the time.
     pub fn open(path: &Path, options: &Options) -> Result<Self> {
         directory::open(path, options)
     }
@@ -271,13 +271,13 @@ impl Log {
     }
 
     /// The files used, in reading order: the snapshot, if any, then all segments. Segments that the
-    /// snapshot covers are among them, for they hold history; [`Log::apply_from`] tells what of
+    /// snapshot covers are among them, for they hold history; [`Log::apply_from`] shows what of
     /// them is state.
     pub fn files(&self) -> &[LogFile] {
         &self.files
     }
 
-    /// The files that could be taken for part of the state, and are not.
+    /// The files that could be treated as part of the state, and are not.
     pub fn passed_over(&self) -> &[IgnoredFile] {
         &self.passed_over
     }
@@ -480,7 +480,7 @@ impl Log {
         (position < self.entries.get(index)?.end()).then_some(index)
     }
 
-    /// The batch that a record stands in.
+    /// The batch that a record is in.
     pub fn batch_of(&self, r: RecordRef) -> Option<Batch<'_>> {
         self.batch(self.batch_at(r)?)
     }

@@ -52,7 +52,7 @@ impl Moment {
         }
     }
 
-    /// Whether a snapshot stands for a state within it. `last` is what [`Moment::last_offset`] says.
+    /// Whether a snapshot represents a state within it. `last` is what [`Moment::last_offset`] says.
     pub(super) fn covers(self, checkpoint: &Opened, last: Option<Offset>) -> bool {
         match (self, last, checkpoint.kind.end()) {
             (_, Some(last), Some(end)) => end <= last.plus(1),
@@ -61,7 +61,7 @@ impl Moment {
         }
     }
 
-    /// That nothing in reach is as early as this.
+    /// That nothing available is as early as this.
     pub(super) fn too_early(self, path: &Path, earliest: Option<Offset>) -> Error {
         let reach = match earliest {
             Some(offset) => format!("the earliest available state is at offset {offset}"),

@@ -8,7 +8,7 @@ use crate::ids::Offset;
 use crate::source::RecordRef;
 use std::sync::{Mutex, PoisonError};
 
-/// Where the last record of a compressed batch was found. Problems stand in the order of the log, so the next
+/// Where the last record of a compressed batch was found. Problems are in the order of the log, so the next
 /// one is behind it, and a batch is walked once for all of them.
 #[derive(Debug)]
 pub(super) struct Found(Mutex<Cursor>);

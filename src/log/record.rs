@@ -7,7 +7,7 @@ use crate::source::{BufferId, RecordRef};
 use crate::text::counted;
 use std::fmt;
 
-/// One record of a batch. Keys and values are as they stand in the bytes.
+/// One record of a batch. Keys and values are as they are in the bytes.
 // Kafka: DefaultRecord.
 #[derive(Clone, Copy, Debug)]
 pub struct Record<'a> {
@@ -123,7 +123,7 @@ fn nullable<'a>(c: &mut Cursor<'a>) -> Result<Option<&'a [u8]>, Malformed> {
 pub struct RecordFault {
     /// The byte in the buffer of the records (the file, unless the batch is compressed).
     pub at: Position,
-    /// How many records of the batch stand before it.
+    /// How many records of the batch come before it.
     pub index: u32,
     /// Bytes of the frame at that place, when its length can be read and fits.
     pub length: Option<u32>,
@@ -180,7 +180,7 @@ impl fmt::Display for RecordFault {
 
 impl std::error::Error for RecordFault {}
 
-/// A zigzag varint of at most three bytes that stands for no negative number, and what follows it.
+/// A zigzag varint of at most three bytes that represents no negative number, and what follows it.
 #[inline(always)]
 fn short_varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
     let (raw, rest) = match bytes {
@@ -343,7 +343,7 @@ impl Frame {
 
 /// The records of a batch, in order.
 ///
-/// After a record that cannot be read inside its length, iteration goes on with the next one. After a
+/// After a record that cannot be read inside its length, iteration continues with the next one. After a
 /// length that cannot be trusted, or when the header announces more or fewer records than there
 /// are, one fault is given and iteration ends.
 #[derive(Clone, Debug)]
@@ -369,12 +369,12 @@ impl<'a> Records<'a> {
         Self { frame, bytes: &[], at, index: 0, count: 0, done: false, absent: true }
     }
 
-    /// The same from a record on: where it begins, and how many stand before it.
+    /// The same from a record on: where it begins, and how many come before it.
     pub(crate) fn from(self, at: usize, index: u32) -> Self {
         Self { at, index, ..self }
     }
 
-    /// Where the next record begins, and how many stand before it.
+    /// Where the next record begins, and how many come before it.
     pub(crate) fn next_at(&self) -> (usize, u32) {
         (self.at, self.index)
     }

@@ -1,4 +1,4 @@
-//! The log as a node has it once it has opened its folder: followed step by step, as Kafka does it.
+//! The log as a node has it once it has opened its directory: followed step by step, as Kafka does it.
 //!
 //! Only names, lengths, checksums and epochs count here. What records mean, and whether anybody can read them, is
 //! looked at later.
@@ -51,7 +51,7 @@ pub enum Refusal {
     Falls(Place),
     /// No snapshot covers what was before this offset.
     StartNotCovered(Offset),
-    /// There is a snapshot, and nothing tells the epoch of the log.
+    /// There is a snapshot, and nothing shows the epoch of the log.
     NoEpoch,
 }
 

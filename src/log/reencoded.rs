@@ -15,7 +15,7 @@ pub(super) struct StandIns {
 }
 
 impl Log {
-    /// The value that stands in for that of a record.
+    /// The value that substitutes for that of a record.
     #[inline]
     pub fn stand_in(&self, at: RecordRef) -> Option<&[u8]> {
         if !self.stand_ins.any.load(Ordering::Acquire) {

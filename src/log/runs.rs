@@ -72,7 +72,7 @@ impl<T> Runs<T> {
         end
     }
 
-    /// The parts of all runs that lie in a range, each with the place of its first item.
+    /// The parts of all runs that are in a range, each with the place of its first item.
     fn slices(&self, range: Range<usize>) -> impl DoubleEndedIterator<Item = (usize, &[T])> {
         self.0.iter().filter_map(move |run| {
             let from = range.start.max(run.start);

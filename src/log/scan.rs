@@ -15,7 +15,7 @@ use crate::text::counted;
 use std::path::Path;
 use std::sync::Arc;
 
-/// What stands after the last batch of a file.
+/// What comes after the last batch of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Tail {
     /// Nothing.
@@ -42,7 +42,7 @@ pub(crate) struct Scan {
     pub(crate) entries: Vec<Entry>,
     pub(crate) read_to: Position,
     pub(crate) tail: Tail,
-    /// Batches that stand in the tail.
+    /// Batches that are in the tail.
     pub(crate) resync: Resync,
     pub(crate) problems: Problems,
 }
@@ -52,7 +52,7 @@ pub(crate) fn scan(source: &Source, buffer: BufferId, path: &Arc<Path>, limits: 
     scan_on(source, buffer, path, limits, (Position(0), None))
 }
 
-/// Goes on with the walk of a file: from a byte on, before which this batch stands.
+/// Continues with the walk of a file: from a byte on, before which this batch is.
 pub(crate) fn scan_on(
     source: &Source,
     buffer: BufferId,
@@ -98,7 +98,7 @@ pub(crate) fn scan_on(
     scan
 }
 
-/// How many of these bytes are whole batches, of a file that a node is writing: what stands behind them may
+/// How many of these bytes are whole batches, of a file that a node is writing: what comes after them may
 /// be the beginning of the next one, and is waited for. Bytes that are none of a batch are damage, and not
 /// waited for. A last batch that is all there with a wrong CRC is waited for as well, unless it was
 /// `doubted` there before: its bytes may have been on their way. `from`: where in the file they begin.
@@ -178,7 +178,7 @@ fn search_tail(bytes: &[u8], at: usize, scan: &mut Scan) {
         return;
     }
     scan.resync = resync::search(bytes, at.saturating_add(1));
-    // A batch that goes on behind another one is not cut: its length is wrong.
+    // A batch that continues behind another one is not cut: its length is wrong.
     if let (Tail::Cut { .. }, Some(first)) = (&scan.tail, scan.resync.batches.first()) {
         scan.tail =
             Tail::Other(format!("the declared length exceeds the file, and a batch begins at byte {}", first.position));
@@ -192,7 +192,7 @@ enum Step {
     Batch(u32),
 }
 
-/// What stands at the beginning of `rest`, after this batch.
+/// What is at the beginning of `rest`, after this batch.
 fn step(rest: &[u8], buffer: BufferId, before: Option<&Entry>) -> Step {
     if rest.is_empty() {
         return Step::End;
@@ -482,7 +482,7 @@ pub(crate) fn tail_problem(
     Some(if last { problem } else { problem.severity(Severity::Error) })
 }
 
-/// Whether what stands in the tail is applied.
+/// Whether what is in the tail is applied.
 fn applied(scan: &Scan) -> bool {
     scan.entries.iter().any(|e| e.is(Entry::OFFERED))
 }
@@ -511,7 +511,7 @@ pub(crate) struct Ends {
     /// Time in the snapshot header that it begins with.
     pub(crate) header: Option<Timestamp>,
     pub(crate) footer: bool,
-    /// Whether Kafka takes what stands after the last batch for the end of a snapshot, and does not stop at it.
+    /// Whether Kafka takes what comes after the last batch for the end of a snapshot, and does not stop at it.
     pub(crate) quiet: bool,
 }
 
@@ -525,7 +525,7 @@ pub(crate) fn ends(source: &Source, file: &[u8], scan: &Scan) -> Ends {
         let mut c = Cursor::at(record.value()?, 2);
         Some(Timestamp(c.i64().ok()?))
     });
-    // What stands behind a footer takes nothing away.
+    // What comes after a footer takes nothing away.
     let footer = scan.entries.last().filter(|e| e.is(Entry::CONTROL)).is_some_and(|last| {
         let record = records(source, file, last).filter_map(Result::ok).last();
         record.and_then(|r| r.key()).and_then(control_type) == Some(4)

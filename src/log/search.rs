@@ -1,4 +1,4 @@
-//! Finds metadata directories below a directory that is none: a log dir, a node's directory, a directory of nodes.
+//! Finds metadata directories below a directory that is none: a log directory, a node's directory, a directory of nodes.
 
 use super::directory::peek;
 use super::kind::Content;
@@ -77,8 +77,8 @@ pub struct Below {
     pub closed: Vec<PathBuf>,
 }
 
-/// The metadata directories in reach of a path: the directory itself when it is one, else those directly in it, in
-/// its directories, and in log dirs up to three levels down; in an archive at any depth.
+/// The metadata directories below a path: the directory itself when it is one, else those directly in it, in
+/// its directories, and in log directories up to three levels down; in an archive at any depth.
 ///
 /// # Errors
 /// When the directory itself cannot be listed, or nothing is found where the user who asks may look, and there
@@ -158,7 +158,7 @@ fn below_in(archive: &Archive, storage: &Files, path: &Path) -> Vec<PathBuf> {
     folders.filter(|f| holds_metadata(storage, f)).collect()
 }
 
-/// A metadata directory of any name is found two levels down. Where clusters, nodes and log dirs lie between, it
+/// A metadata directory of any name is found two levels down. Where clusters, nodes and log directories are between, it
 /// is found by its own: that takes no look into directories which are further down.
 const DEPTH: u32 = 2;
 
@@ -179,7 +179,7 @@ fn walk(folder: &Path, depth: u32, found: &mut Below) -> std::io::Result<()> {
     folders.sort();
     for path in folders {
         let named = path.file_name().is_some_and(is_metadata_name);
-        // Beside the metadata a log dir has directories of topics alone, and every disk has a lost+found.
+        // Beside the metadata a log directory has directories of topics alone, and every disk has a lost+found.
         let matters = !is_log_dir && !path.ends_with("lost+found");
         if depth == DEPTH && !named {
             let below = path.join(METADATA_FOLDER);

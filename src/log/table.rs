@@ -37,7 +37,7 @@ impl Entry {
     pub(crate) const ABSENT: u8 = 8;
     /// A magic other than 2.
     pub(crate) const OTHER_MAGIC: u8 = 16;
-    /// Its records are to be applied, as far as it goes by the batch.
+    /// Its records are to be applied, as far as the batch is concerned.
     pub(crate) const COUNTS: u8 = 32;
     /// No trusted length leads to it.
     pub(crate) const OFFERED: u8 = 64;
@@ -131,7 +131,7 @@ impl<'a> Batch<'a> {
         self.log
     }
 
-    /// The file that it stands in.
+    /// The file that it is in.
     pub fn file(&self) -> &'a LogFile {
         self.file
     }
@@ -146,7 +146,7 @@ impl<'a> Batch<'a> {
         self.index
     }
 
-    /// Its bytes as they stand in the file.
+    /// Its bytes as they are in the file.
     pub fn bytes(&self) -> &'a [u8] {
         let bytes = self.log.source.bytes(self.file.buffer);
         let from = usize::try_from(self.entry.position.0).unwrap_or(usize::MAX);
@@ -192,7 +192,7 @@ impl<'a> Batch<'a> {
         self.counts() && (self.in_checkpoint() || self.header.last_offset() >= self.log.apply_from)
     }
 
-    /// The buffer that its records stand in: the file's, or one of its own when it is compressed.
+    /// The buffer that its records are in: the file's, or one of its own when it is compressed.
     pub fn record_buffer(&self) -> BufferId {
         self.entry.records
     }
@@ -202,7 +202,7 @@ impl<'a> Batch<'a> {
         self.entry.is(Entry::INFLATED)
     }
 
-    /// The bytes of one of its records, the length first, as they stand in [`Batch::record_buffer`].
+    /// The bytes of one of its records, the length first, as they are in [`Batch::record_buffer`].
     pub fn bytes_of(&self, record: &Record<'_>) -> &'a [u8] {
         let (bytes, _) = self.entry.records(&self.log.source);
         let from = usize::try_from(record.reference().position().0).unwrap_or(usize::MAX);
@@ -215,7 +215,7 @@ impl<'a> Batch<'a> {
         records(&self.log.source, self.log.source.bytes(self.file.buffer), self.entry)
     }
 
-    /// Where it stands.
+    /// Where it is.
     pub fn place(&self) -> Place {
         Place::file(Arc::clone(&self.file.path)).at(self.entry.position).offset(self.header.base_offset)
     }
@@ -340,7 +340,7 @@ impl<'a> Batch<'a> {
         }
     }
 
-    /// Where a record of it stands.
+    /// Where a record of it is.
     pub fn record_place(&self, record: &Record<'_>) -> Place {
         let origin = self.origin(record);
         Place::file(origin.file).at(origin.position).offset(record.offset())
@@ -361,7 +361,7 @@ impl<'a> Batch<'a> {
         } else {
             match (record.key(), record.value()) {
                 (Some(_), _) => Some("a key in a data batch"),
-                // That there is no value is told by whoever reads it.
+                // That there is no value is reported by whoever reads it.
                 _ => None,
             }
         }
@@ -381,6 +381,6 @@ pub struct Origin {
     pub epoch: Epoch,
     /// The time of the record, or the last contained time of the snapshot.
     pub time: Timestamp,
-    /// Whether the record stands in a snapshot.
+    /// Whether the record is in a snapshot.
     pub in_checkpoint: bool,
 }

@@ -293,7 +293,7 @@ fn a_batch_that_seems_cut_and_goes_on_behind_is_a_hole() {
         bytes.extend(&whole[..whole.len() - missing]);
         let mut file = bytes.clone();
         file.extend(&third[..]);
-        // Unless it is longer than all that is left, the cut cannot be told from a wrong CRC.
+        // Unless it is longer than all that is left, the cut cannot be distinguished from a wrong CRC.
         file[at as usize + 8..at as usize + 12].copy_from_slice(&4000i32.to_be_bytes());
         let log = of_segment(&file);
         let hole = only(&log);

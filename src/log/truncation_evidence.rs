@@ -1,4 +1,4 @@
-//! What other files of a directory tell of its log: that it went on behind what is there now.
+//! What other files of a directory show about its log: that it continued behind what is there now.
 
 use super::FileKind;
 use super::chain::Opened;
@@ -42,7 +42,7 @@ impl Traces {
         }
     }
 
-    /// Says that the log went on, where nothing else says so.
+    /// Says that the log continued, where nothing else says so.
     pub(super) fn check(
         self,
         storage: &Files,
@@ -119,7 +119,7 @@ impl Traces {
             && checkpoint.is_none()
             && beside.meta_properties.as_ref().is_none_or(|file| file.path.parent() != Some(folder))
         {
-            // A log dir that has nothing but meta.properties was formatted, and may have no log yet.
+            // A log directory that has nothing but meta.properties was formatted, and may have no log yet.
             tell(folder, "the metadata directory is empty".to_owned(), None);
         }
     }

@@ -97,8 +97,8 @@ pub(super) fn mark_checkpoint(file: &mut Opened, trust: Trust) {
     }
 }
 
-/// Marks the batches of the log that count; tells where Kafka would cut it. `none`: the first file that has the
-/// name of a segment and is none, and how many segments stand before it.
+/// Marks the batches of the log that count; shows where Kafka would cut it. `none`: the first file that has the
+/// name of a segment and is none, and how many segments come before it.
 pub(super) fn mark_segments(segments: &mut [Opened], none: Option<(usize, Place)>, trust: Trust) -> Option<KafkaCut> {
     let mut cut: Option<KafkaCut> = None;
     let mut stopped = false;
@@ -128,7 +128,7 @@ pub(super) fn mark_segments(segments: &mut [Opened], none: Option<(usize, Place)
         }
         if cut.is_none() && file.scan.tail != Tail::None {
             let place = Place::file(Arc::clone(&file.path)).at(file.scan.read_to);
-            // In front of its first batch only the name tells the offset.
+            // In front of its first batch only the name shows the offset.
             let named = match file.kind {
                 FileKind::Segment { base } if file.scan.read_to.0 == 0 => Some(base),
                 _ => None,

@@ -1,5 +1,5 @@
-//! Nodes that lie beside the metadata directories of others and have no log themselves. Nothing is said of what
-//! was not looked at, and a node has a log when one of its log dirs does.
+//! Nodes that are beside the metadata directories of others and have no log themselves. Nothing is said of what
+//! was not looked at, and a node has a log when one of its log directories does.
 
 use super::listing::Listing;
 use super::search::METADATA_FOLDER;
@@ -18,16 +18,16 @@ pub enum NoLog {
     Gone,
 }
 
-/// Whose a log dir is.
+/// Whose a log directory is.
 type Whose = (NodeId, Option<String>);
 
-/// What a log dir has of a metadata log.
+/// What a log directory has of a metadata log.
 enum Has {
     /// A log, or perhaps one: the user who asks may not look.
     Log,
     /// Only traces of one.
     Traces,
-    /// What `format` writes into every log dir, and nothing that a node adds.
+    /// What `format` writes into every log directory, and nothing that a node adds.
     Format,
     /// Something else.
     Nothing,
@@ -68,7 +68,7 @@ pub fn nodes_without_log(path: &Path, found: &[PathBuf]) -> Vec<(PathBuf, NoLog)
     // A link leads to one that is there by itself.
     let mut real = BTreeSet::new();
     without.retain(|(dir, _)| dir.canonicalize().is_ok_and(|dir| real.insert(dir)));
-    // The other log dirs of a node are as format left them until a broker starts.
+    // The other log directories of a node are as format left them until a broker starts.
     without.retain(|(dir, what)| *what == NoLog::Gone || whose(dir).is_none_or(|whose| known.insert(whose)));
     without
 }
@@ -89,7 +89,7 @@ fn whose(log_dir: &Path) -> Option<Whose> {
 }
 
 fn has(log_dir: &Path) -> Has {
-    /// What a broker writes into each of its log dirs, wherever its metadata is.
+    /// What a broker writes into each of its log directories, wherever its metadata is.
     // Kafka: LogManager.
     const OF_BROKERS: &str = "recovery-point-offset-checkpoint";
     let folder = log_dir.join(METADATA_FOLDER);

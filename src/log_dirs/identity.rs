@@ -1,4 +1,4 @@
-//! Who log dirs say they are: held against each other as a node does at its start, and against
+//! Who log directories say they are: compared with each other as a node does at its start, and against
 //! registrations and voters.
 
 use super::judge::{Elsewhere, registered};
@@ -65,7 +65,7 @@ named! {
     }
 }
 
-/// Finds how a log dir of a node stands to an image.
+/// Finds how a log directory of a node relates to an image.
 pub(super) fn standing(image: &Image, node: Option<i32>, dir: &LogDir) -> Standing {
     let Some(node) = node else {
         return Standing::Untold;
@@ -83,7 +83,7 @@ pub(super) fn standing(image: &Image, node: Option<i32>, dir: &LogDir) -> Standi
     }
     match voter_directory(image, node) {
         Some(voter) if voter == id => Standing::Voter,
-        // The log dir of the metadata alone is none of a broker's log.dirs.
+        // The log directory of the metadata alone is none of a broker's log.dirs.
         _ if dir.metadata.is_some() && dir.folders.is_empty() => Standing::Untold,
         _ if registered.is_empty() => Standing::Untold,
         _ => Standing::Unregistered,
@@ -107,10 +107,10 @@ fn at(dir: &LogDir) -> Place {
     Place::file(dir.path.join("meta.properties").as_path())
 }
 
-/// The level from which on a replica has a directory: 3.7-IV2. Below it no log dir needs an id.
+/// The level from which on a replica has a directory: 3.7-IV2. Below it no log directory needs an id.
 const DIRECTORIES: i16 = 17;
 
-/// Whether log dirs should have an id, as far as an image tells.
+/// Whether log directories should have an id, as far as an image shows.
 pub(super) fn wants_ids(image: Option<&Image>) -> bool {
     let level = image.and_then(|image| image.features().metadata_version());
     level.is_none_or(|(level, _)| level >= DIRECTORIES)
@@ -118,7 +118,7 @@ pub(super) fn wants_ids(image: Option<&Image>) -> bool {
 
 const REFUSES: &str = "refuses to start with these log directories";
 
-/// Holds the log dirs of one node against each other, and against the node that they should be of. Tells
+/// Holds the log directories of one node against each other, and against the node that they should be of. Reports
 /// whether it starts with them.
 // Kafka: MetaPropertiesEnsemble.verify, KafkaRaftServer.initializeLogDirs.
 pub(super) fn ensemble(
@@ -205,7 +205,7 @@ pub(super) fn ensemble(
     starts
 }
 
-/// Finds directory ids that several log dirs have, of whatever nodes. Returns the nodes that do not start
+/// Finds directory ids that several log directories have, of whatever nodes. Returns the nodes that do not start
 /// for it.
 pub(super) fn repeated_ids(dirs: &[LogDir], nodes: &[Option<i32>], problems: &mut Problems) -> Vec<Option<i32>> {
     let mut refusing = Vec::new();
@@ -231,7 +231,7 @@ pub(super) fn repeated_ids(dirs: &[LogDir], nodes: &[Option<i32>], problems: &mu
     refusing
 }
 
-/// Holds the log dirs of one node against its registrations and the voters. Tells whether a broker can register
+/// Holds the log directories of one node against its registrations and the voters. Reports whether a broker can register
 /// with them.
 pub(super) fn registration(
     state: &State,
@@ -289,7 +289,7 @@ pub(super) fn registration(
                 .kafka("registers it at the next start of the broker"),
         );
     }
-    // A log dir that does not tell its id may be the one.
+    // A log directory that does not tell its id may be the one.
     let all_tell = dirs.iter().all(|dir| dir.properties().is_some());
     for id in registered(image, node) {
         if !all_tell || dirs.iter().any(|dir| dir.id() == Some(id)) {

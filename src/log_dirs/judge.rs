@@ -1,4 +1,4 @@
-//! Each directory of a node's log dirs against the metadata, and the replicas that have none.
+//! Each directory of a node's log directories against the metadata, and the replicas that have none.
 //!
 //! Follows what a broker does at its start: `LogManager.loadLog` with the stray rule of
 //! `BrokerMetadataPublisher`, then `recoverAbandonedFutureLogs`, then `ReplicaManager`, which makes what is
@@ -86,7 +86,7 @@ pub struct Judgement {
     pub wanted: Option<Uuid>,
 }
 
-/// A replica that should be in a log dir and is not.
+/// A replica that should be in a log directory and is not.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Missing {
     pub topic: Arc<str>,
@@ -110,16 +110,16 @@ pub(super) struct Elsewhere {
     pub(super) last_copies: Vec<String>,
 }
 
-/// What a node's log dirs hold and lack.
+/// What a node's log directories hold and lack.
 #[derive(Debug, Default)]
 pub(super) struct Judged {
-    /// Of each directory of each log dir, in their order.
+    /// Of each directory of each log directory, in their order.
     pub(super) folders: Vec<Vec<Judgement>>,
     pub(super) missing: Vec<Missing>,
     pub(super) elsewhere: BTreeMap<Uuid, Elsewhere>,
 }
 
-/// Judges the log dirs of one node.
+/// Judges the log directories of one node.
 pub(super) fn judge(node: Option<i32>, dirs: &[&LogDir], known: Option<&Known>) -> Judged {
     let image = known.map(|known| known.state.image()).zip(node);
     let all = dirs.iter().map(|dir| {
@@ -176,7 +176,7 @@ fn one(found: &Found, directory: Option<Uuid>, image: &Image, node: i32) -> Judg
         return UNJUDGED;
     };
     let is_future = found.suffix == Some(Suffix::Future);
-    // Kafka: LogManager.isStrayReplica goes by the topic id and not by the name.
+    // Kafka: LogManager.isStrayReplica uses the topic id, not the name.
     let stray = |class, wanted| Judgement {
         class: if is_future { Class::Future } else { class },
         at_start: AtStart::PutsAside,
@@ -216,7 +216,7 @@ fn directory_of(view: &PartitionView<'_>, node: i32) -> Option<Uuid> {
 }
 
 impl Judged {
-    /// One directory that cannot be opened takes its whole log dir with it.
+    /// One directory that cannot be opened takes its whole log directory with it.
     // Kafka: LogDirFailureChannel, ReplicaManager.handleLogDirFailure.
     fn fail_directories(&mut self) {
         for all in &mut self.folders {

@@ -24,7 +24,7 @@ pub struct Known {
 }
 
 impl Known {
-    /// Reads a log. Removed topics are those of the records that are applied, so the earliest base tells
+    /// Reads a log. Removed topics are those of the records that are applied, so the earliest base shows
     /// most ([`Base::Earliest`]).
     pub fn read(log: Arc<Log>) -> Self {
         let mut removed = HashMap::new();
@@ -57,7 +57,7 @@ impl Known {
     }
 
     /// Whether the log begins with the cluster and can be read to its end, so that every topic that there was
-    /// up to there stands in it.
+    /// up to there is in it.
     pub fn is_whole(&self) -> bool {
         self.is_whole
     }

@@ -1,4 +1,4 @@
-//! One log dir as it lies on the disk: its identity and its directories, without a look at the metadata.
+//! One log directory as it is on the disk: its identity and its directories, without a look at the metadata.
 
 use super::name::{FolderName, Suffix};
 use crate::error::{Denied, Error, Result};
@@ -8,7 +8,7 @@ use crate::source::{Entry, EntryKind, Files};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Files and directories that only a log dir has.
+/// Files and directories that only a log directory has.
 // Kafka: MetaPropertiesEnsemble, LogManager, ReplicaManager, CleanShutdownFileHandler.
 const OF_LOG_DIRS: [&str; 7] = [
     "meta.properties",
@@ -23,7 +23,7 @@ const OF_LOG_DIRS: [&str; 7] = [
 /// Files that only the directory of a partition has.
 const OF_PARTITIONS: [&str; 2] = ["partition.metadata", "leader-epoch-checkpoint"];
 
-/// How deep below a path log dirs are looked for, on disk and in an archive: as deep as metadata is.
+/// How deep below a path log directories are looked for, on disk and in an archive: as deep as metadata is.
 const DEPTH: (u32, u32) = (3, 32);
 
 /// The topic id of a directory, by its `partition.metadata`.
@@ -38,7 +38,7 @@ pub enum TopicId {
     Unread(Box<str>),
 }
 
-/// Why the `meta.properties` of a log dir says nothing; in words.
+/// Why the `meta.properties` of a log directory says nothing; in words.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NoIdentity {
     /// It was not looked into, which is nothing to Kafka.
@@ -47,7 +47,7 @@ pub enum NoIdentity {
     Bad(String),
 }
 
-/// The directory of a partition, as it lies there.
+/// The directory of a partition, as it is there.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Found {
     pub name: Box<str>,
@@ -80,14 +80,14 @@ pub struct LogDir {
     pub misnamed: Vec<PathBuf>,
     /// The metadata log, when it is here.
     pub metadata: Option<PathBuf>,
-    /// The broker epoch that ended with an orderly shutdown, when the last one did and the release tells it.
+    /// The broker epoch that ended with an orderly shutdown, when the last one did and the release shows it.
     pub clean_shutdown: Option<i64>,
     /// Whether the user who asks may not look into it: nothing is known of what it has.
     pub is_closed: bool,
 }
 
 impl LogDir {
-    /// Reads a log dir. Links in it are told and not followed.
+    /// Reads a log directory. Links in it are reported and not followed.
     ///
     /// # Errors
     /// When it cannot be listed, or is the directory of a partition.
@@ -204,7 +204,7 @@ fn clean_shutdown(storage: &Files, log_dir: &Path) -> Option<i64> {
     content.get("brokerEpoch")?.as_i64()
 }
 
-/// What a directory of a log dir has in it.
+/// What a directory of a log directory has in it.
 #[derive(Default)]
 struct Looked {
     /// Nothing when the directory is gone.
@@ -212,7 +212,7 @@ struct Looked {
     misnamed: Option<PathBuf>,
 }
 
-/// The directories and links of a log dir, with what was found in them.
+/// The directories and links of a log directory, with what was found in them.
 fn looked_into(storage: &Files, entries: Vec<Entry>) -> Vec<(Entry, Looked)> {
     /// So many are read at a time: a disk answers several at once, and each is a wait.
     const THREADS: usize = 8;
@@ -296,7 +296,7 @@ fn is_partition(entries: &[Entry]) -> bool {
     has(entries, &OF_PARTITIONS) && !has(entries, &OF_LOG_DIRS)
 }
 
-/// The log dirs that a path means: itself, or those in reach below it, by their names. An empty directory is one that
+/// The log directories that a path means: itself, or those available below it, by their names. An empty directory is one that
 /// was not formatted yet.
 ///
 /// # Errors
@@ -324,7 +324,7 @@ pub fn log_dirs(path: &Path, options: &Options) -> Result<Vec<PathBuf>> {
 /// What a directory turned out to be.
 #[derive(PartialEq, Eq)]
 enum Below {
-    /// The directory of a partition, so that the one above is a log dir.
+    /// The directory of a partition, so that the one above is a log directory.
     Partition,
     /// Anything else.
     Other,
@@ -337,7 +337,7 @@ fn look(storage: &Files, folder: &Path, depth: u32, found: &mut Vec<PathBuf>) ->
         return Ok(Below::Other);
     }
     if has(&entries, &OF_PARTITIONS) {
-        // A copy of the metadata under another name tells nothing of the directory above it.
+        // A copy of the metadata under another name shows nothing of the directory above it.
         let is_copy = has(&entries, &["quorum-state"]) && !folder.ends_with(METADATA_FOLDER);
         return Ok(if is_copy { Below::Other } else { Below::Partition });
     }
@@ -351,12 +351,12 @@ fn look(storage: &Files, folder: &Path, depth: u32, found: &mut Vec<PathBuf>) ->
         match look(storage, &entry.path, depth.saturating_add(1), found) {
             Ok(Below::Other) => {}
             Ok(Below::Partition) => {
-                // A log dir that lost its own files.
+                // A log directory that lost its own files.
                 found.truncate(before);
                 found.push(folder.into());
                 break;
             }
-            // Perhaps a log dir: whoever reads it hears why that fails. Every disk has a lost+found.
+            // Perhaps a log directory: whoever reads it hears why that fails. Every disk has a lost+found.
             Err(_) if entry.path.file_name().is_none_or(|name| name != "lost+found") => {
                 found.push(entry.path);
             }

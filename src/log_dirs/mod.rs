@@ -1,4 +1,4 @@
-//! The log dirs of a node against the metadata: whose they are, what each directory in them is, which
+//! The log directories of a node against the metadata: whose they are, what each directory in them is, which
 //! replicas are missing, and what a broker would do with all that at its next start.
 //!
 //! Follows Kafka 4.4.0 (`MetaPropertiesEnsemble`, `KafkaRaftServer`, `LogManager`,
@@ -26,10 +26,10 @@ use crate::error::Place;
 use crate::problem::{Code, Problem, Problems};
 use std::collections::BTreeMap;
 
-/// A log dir with all that is to be said of it.
+/// A log directory with all that is to be said of it.
 #[derive(Clone, Debug)]
 pub struct Dir {
-    /// What lies there.
+    /// What is there.
     pub log_dir: LogDir,
     /// The node that it is taken to be of.
     pub node: Option<i32>,
@@ -45,25 +45,25 @@ impl Dir {
     }
 }
 
-/// A node of which there are log dirs.
+/// A node of which there are log directories.
 #[derive(Clone, Debug, Default)]
 pub struct Node {
-    /// Its id; none when nothing tells it.
+    /// Its id; none when nothing shows it.
     pub id: Option<i32>,
     /// What it is to the cluster.
     pub roles: Roles,
-    /// Its log dirs, as places in [`Disks::dirs`].
+    /// Its log directories, as places in [`Disks::dirs`].
     pub dirs: Vec<usize>,
     /// Replicas that should be there, by topic and partition.
     pub missing: Vec<Missing>,
-    /// Whether Kafka starts with these log dirs, as far as they tell.
+    /// Whether Kafka starts with these log directories, as far as they tell.
     pub starts: bool,
 }
 
-/// Log dirs held against the metadata.
+/// Log dirs compared with the metadata.
 #[derive(Clone, Debug, Default)]
 pub struct Disks {
-    /// The log dirs, in the order in which they were given.
+    /// The log directories, in the order in which they were given.
     pub dirs: Vec<Dir>,
     /// Their nodes, by id.
     pub nodes: Vec<Node>,
@@ -71,7 +71,7 @@ pub struct Disks {
     pub problems: Problems,
 }
 
-/// Holds log dirs against each other and against the metadata, when there is any. `node` says that all are
+/// Holds log directories against each other and against the metadata, when there is any. `node` says that all are
 /// of that one; else each is of the node that it names, and one that names none is of the only other.
 pub fn survey(mut log_dirs: Vec<LogDir>, known: Option<&Known>, node: Option<i32>) -> Disks {
     let mut problems = Problems::default();
@@ -142,7 +142,7 @@ pub fn survey(mut log_dirs: Vec<LogDir>, known: Option<&Known>, node: Option<i32
                 });
             }
             let told = dir.folders.iter().zip(folders);
-            // One problem tells of all.
+            // One problem reports all.
             let told = told.filter(|_| !is_foreign);
             told.filter_map(|folder| told::folder(dir, folder, id, known)).for_each(|problem| problems.push(problem));
         }
@@ -177,7 +177,7 @@ pub fn survey(mut log_dirs: Vec<LogDir>, known: Option<&Known>, node: Option<i32
     }
 }
 
-/// The node of each log dir.
+/// The node of each log directory.
 fn nodes_of(dirs: &[LogDir], node: Option<i32>) -> Vec<Option<i32>> {
     let named: Vec<Option<i32>> = dirs.iter().map(|dir| node.or(dir.node())).collect();
     let mut ids: Vec<i32> = named.iter().flatten().copied().collect();

@@ -1,4 +1,4 @@
-//! What the name of a directory in a log dir says: which partition, and what Kafka was about to do with it.
+//! What the name of a directory in a log directory says: which partition, and what Kafka was about to do with it.
 
 use crate::text::named;
 
@@ -6,7 +6,7 @@ use crate::text::named;
 // Kafka: Topic.CLUSTER_METADATA_TOPIC_NAME.
 pub(super) const METADATA: &str = "__cluster_metadata";
 
-/// A directory that Kafka passes over: the cache of indexes of tiered storage.
+/// A directory that Kafka skips: the cache of indexes of tiered storage.
 // Kafka: RemoteIndexCache.DIR_NAME.
 const REMOTE_INDEXES: &str = "remote-log-index-cache";
 
@@ -23,7 +23,7 @@ named! {
     }
 }
 
-/// The name of a directory in a log dir.
+/// The name of a directory in a log directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FolderName<'a> {
     /// A partition: `orders-0`, `orders-0.UNIQUE-stray`.
@@ -35,7 +35,7 @@ pub enum FolderName<'a> {
     },
     /// The metadata log.
     Metadata,
-    /// A directory that Kafka passes over.
+    /// A directory that Kafka skips.
     IgnoredFile,
     /// None that Kafka knows: it does not start with such a directory.
     Unexpected,

@@ -1,11 +1,11 @@
-//! Where a replica without a directory gets its records from, once its broker has started and made it anew.
+//! Where a replica without a directory gets its records from, once its broker has started and made it again.
 
 use super::log_dir::LogDir;
 use crate::analysis::{EffectiveConfigs, UncleanElections};
 use crate::image::{Image, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
 
-/// What becomes of the records that a replica held. Brokers are told by their ids.
+/// What becomes of the records that a replica held. Brokers are reported by their ids.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Refill {
     /// They are copied from the leader.
@@ -60,7 +60,7 @@ pub(super) struct Restart<'a> {
 impl<'a> Restart<'a> {
     pub(super) fn of(image: &'a Image, node: i32, dirs: &[&LogDir]) -> Self {
         // Kafka: ClusterControlManager.registerBroker asks for the epoch of the registration before, which
-        // LogManager.readBrokerEpochFromCleanShutdownFiles finds when all log dirs have it.
+        // LogManager.readBrokerEpochFromCleanShutdownFiles finds when all log directories have it.
         let epoch = image.cluster().brokers().get(&node).map(|b| b.epoch);
         let clean = |dir: &&LogDir| dir.clean_shutdown.is_some() && dir.clean_shutdown == epoch;
         Self {

@@ -27,7 +27,7 @@ const ASIDE: &str = "renames it to -stray at start and does not serve it (releas
      first if its data matters";
 
 /// The one problem of a node whose directories are of several topics, none of which the metadata has or had: the
-/// metadata is that of another cluster, or of one that was formatted anew.
+/// metadata is that of another cluster, or of one that was formatted again.
 pub(super) fn foreign(node: i32, dirs: &[&LogDir], judged: &[Vec<Judgement>], known: &Known) -> Option<Problem> {
     if known.missing().is_some() {
         return None;

@@ -75,7 +75,7 @@ impl<'a> Derived<'a> {
         all.get(&broker).copied().unwrap_or_default()
     }
 
-    /// The value of a config that is in force on a broker.
+    /// The value of a config that substitutes force on a broker.
     pub(super) fn setting(&self, broker: i32, key: &str) -> Option<&Setting> {
         let all = self.configs.get_or_init(|| {
             let image = self.state.image();

@@ -286,7 +286,7 @@ impl Id {
         }
     }
 
-    /// Its path in the tree, quoted where a name needs it. A topic stands under its name where `topic` gives one,
+    /// Its path in the tree, quoted where a name needs it. A topic is under its name where `topic` gives one,
     /// else under its id. Files, problems and transactions are found by number.
     pub fn path(&self, topic: Option<&str>) -> String {
         let mut path = String::from("/");

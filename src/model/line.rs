@@ -5,7 +5,7 @@ use crate::kafka::{codes, secrets};
 use crate::record::Array;
 use crate::text::{Append as _, ByteSize, JavaDouble, Thousands, escape};
 
-/// How a value stands on a line.
+/// How a value is on a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
     /// Beside its name: `none`, `12,345`, `1, 2`.
@@ -28,7 +28,7 @@ pub struct Line<'t> {
     // A bit for each list that is open, the innermost last. Nothing nests as deep as there are bits.
     /// Whether something is in it.
     begun: u64,
-    /// Whether a name stands right before.
+    /// Whether a name is right before.
     named: u64,
     /// Whether it is one of values with names.
     fields: u64,

@@ -22,7 +22,7 @@ pub(crate) struct Totals {
     pub(crate) batches: u64,
     pub(crate) header_bytes: u64,
     pub(crate) records: u64,
-    /// Of records as they stand in batches, uncompressed.
+    /// Of records as they are in batches, uncompressed.
     pub(crate) record_bytes: u64,
 }
 

@@ -1,4 +1,4 @@
-//! Who takes part in the decision: what is finalised, what each registration supports, which controller
+//! Who takes part in the decision: what is finalized, what each registration supports, which controller
 //! decides, and which static voters it wants to see registered.
 
 use crate::ids::Epoch;
@@ -17,7 +17,7 @@ use std::sync::Arc;
 /// Supported ranges by feature, both ends possible. A feature that is not listed counts as 0 to 0.
 pub type Ranges = BTreeMap<Arc<str>, (i16, i16)>;
 
-/// What is told about a cluster that its log does not hold.
+/// What the user says about a cluster that its log does not hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Given {
     /// The software of the active controller.
@@ -161,11 +161,11 @@ pub struct StaticVoters {
 /// A cluster as the decision sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cluster {
-    /// The finalised level; none in a log that 3.0 to 3.2 began.
+    /// The finalized level; none in a log that 3.0 to 3.2 began.
     pub metadata_version: Option<i16>,
     /// 0 in a static quorum.
     pub kraft_version: i16,
-    /// Other finalised features.
+    /// Other finalized features.
     pub features: BTreeMap<Arc<str>, i16>,
     /// Registered brokers.
     pub brokers: BTreeMap<i32, Member>,
@@ -221,7 +221,7 @@ impl Cluster {
         }
     }
 
-    /// The finalised level of a feature, 0 when it is off.
+    /// The finalized level of a feature, 0 when it is off.
     pub fn level(&self, feature: &str) -> i16 {
         match feature {
             METADATA_VERSION => self.metadata_version.unwrap_or(0),

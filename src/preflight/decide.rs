@@ -34,7 +34,7 @@ pub enum Who {
 /// Why a change is refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// No metadata.version is finalised.
+    /// No metadata.version is finalized.
     NoMetadataVersion,
     /// The level is below 0.
     Negative,
@@ -52,9 +52,9 @@ pub enum Refusal {
         /// Whether it is registered, and decommissioned.
         decommissioned: bool,
     },
-    /// The level is below the finalised one, and an upgrade was asked for.
+    /// The level is below the finalized one, and an upgrade was asked for.
     Lowers,
-    /// The level is above the finalised one, and a downgrade was asked for.
+    /// The level is above the finalized one, and a downgrade was asked for.
     Raises,
     /// The feature has no such level.
     NotALevel,
@@ -95,7 +95,7 @@ named! {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     pub change: Change,
-    /// The finalised level.
+    /// The finalized level.
     pub from: i16,
     /// All reasons against it, in the order in which Kafka looks. It stops at the first; among brokers, and
     /// among controllers, its order is that of a hash map.

@@ -1,6 +1,6 @@
 //! The smallest set of actions that makes a refused request pass.
 //!
-//! One action cures one node, whatever stands against it, and each is needed: a property that the tests
+//! One action cures one node, whatever blocks it, and each is needed: a property that the tests
 //! hold by doing them on the cluster as the decision sees it.
 
 use super::cluster::{Cluster, Member, ranges_of};
@@ -245,7 +245,7 @@ fn about_nodes(cluster: &Cluster, changes: &[Change], verdicts: &[Verdict], read
     nodes.chain(voters).flatten().collect()
 }
 
-/// The first release that supports all that is asked for, and all that is finalised, without which a node
+/// The first release that supports all that is asked for, and all that is finalized, without which a node
 /// would not start.
 fn fitting(cluster: &Cluster, changes: &[Change]) -> Option<Release> {
     let finalised = cluster

@@ -38,9 +38,9 @@ pub const RELEASE_VERSION: Release = Release::new(4, 0);
 pub struct Request {
     /// The changes. No feature comes twice.
     pub changes: Vec<Change>,
-    /// The release that they stand for, when one was named.
+    /// The release that they represent, when one was named.
     pub release: Option<&'static Level>,
-    /// All levels that the release may stand for, when that is open: it is in the making.
+    /// All levels that the release may represent, when that is open: it is in the making.
     pub open: &'static [i16],
 }
 
@@ -61,7 +61,7 @@ impl Request {
     /// `FEATURE=LEVEL`. The level of metadata.version may be a number, a name or a release.
     ///
     /// # Errors
-    /// When a word is neither, a feature comes twice, or a release stands beside other words.
+    /// When a word is neither, a feature comes twice, or a release is beside other words.
     // Kafka: FeatureCommand.handleUpgradeOrDowngrade.
     pub fn parse(words: &[String], kind: Kind) -> Result<Self, NotARequest> {
         let plain = words.iter().find(|word| !word.contains('='));
@@ -90,7 +90,7 @@ impl Request {
         Ok(Self { changes, release: None, open: &[] })
     }
 
-    /// What the same release stands for in the tools of another: before 4.0 `upgrade --metadata` knows no
+    /// What the same release represents in the tools of another: before 4.0 `upgrade --metadata` knows no
     /// feature but metadata.version.
     // Kafka: FeatureCommand of 3.9; KIP-1022 brought --release-version.
     pub(super) fn of_tools(&self, tools: Option<Release>) -> Self {

@@ -27,7 +27,7 @@ fn permissive(release: Release) -> Arc<Ranges> {
     Arc::new(open.collect())
 }
 
-/// Controllers 1 to 3 and broker 4 on 4.4, finalised at a level; controller 1 leads.
+/// Controllers 1 to 3 and broker 4 on 4.4, finalized at a level; controller 1 leads.
 fn cluster(level: i16) -> Cluster {
     let on_44 = |id| (id, member(id, ranges_of(R44)));
     Cluster {

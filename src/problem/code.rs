@@ -1,4 +1,4 @@
-//! The codes of problems, each with its weight and what it stands for.
+//! The codes of problems, each with its severity and what it represents.
 
 use super::Severity;
 use serde::Serialize;
@@ -9,7 +9,7 @@ use std::fmt;
 pub struct RuleCode {
     /// The text form: lower case, words joined by hyphens.
     pub id: &'static str,
-    /// The weight of its problems.
+    /// The severity of its problems.
     pub severity: Severity,
 }
 
@@ -34,12 +34,12 @@ macro_rules! codes {
                 match self { $(Self::$name => $text,)* Self::Rule(rule) => rule.id }
             }
 
-            /// The weight that problems of this code have unless the finder knows better.
+            /// The severity that problems of this code have unless the finder knows better.
             pub fn severity(self) -> Severity {
                 match self { $(Self::$name => Severity::$severity,)* Self::Rule(rule) => rule.severity }
             }
 
-            /// What a code of reading stands for, in a sentence; nothing for that of a rule, which tells
+            /// What a code of reading represents, in a sentence; nothing for that of a rule, which shows
             /// it itself.
             pub fn meaning(self) -> &'static str {
                 match self { $(Self::$name => concat!($($doc),+).trim_ascii(),)* Self::Rule(_) => "" }
@@ -189,7 +189,7 @@ codes! {
     /// A log directory id that two brokers have registered: a controller stops at the second.
     SharedDirectory = "shared-directory", Error;
 
-    // disks: log dirs against the metadata
+    // disks: log directories against the metadata
     /// Log directories whose identities conflict, so that the broker refuses to start.
     IdentityMismatch = "identity-mismatch", Error;
     /// A log directory without `meta.properties`.

@@ -56,7 +56,7 @@ const SAVE_FIRST: &str = "Copy the directory before the broker starts, if its da
 const REFUSES: &str = "Kafka refuses to start.";
 
 impl Code {
-    /// What there is to say beside its title; nothing for that of a rule, which tells it itself.
+    /// What there is to say beside its title; nothing for that of a rule, which shows it itself.
     pub fn help(self) -> Option<Help> {
         Some(match self {
             Self::CrcMismatch => help(DAMAGED, CUTS, SAVE).others(COPY),

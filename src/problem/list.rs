@@ -28,12 +28,12 @@ pub struct Count {
 }
 
 impl Problems {
-    /// How many problems of one code and weight are kept whole, so that hostile input cannot fill
+    /// How many problems of one code and severity are kept whole, so that hostile input cannot fill
     /// the memory.
     pub const KEPT: u64 = 1000;
     /// What all that are kept may take: 4 MiB.
     const BYTES: usize = 4 << 20;
-    /// How many of one code and weight are kept beyond that, so that none goes unseen among many others.
+    /// How many of one code and severity are kept beyond that, so that none goes unseen among many others.
     const SPARED: u64 = 10;
     /// The greatest that is kept beyond that.
     const SMALL: usize = 2 << 10;
@@ -70,7 +70,7 @@ impl Problems {
 
     /// Those that another reading of the same files did not give.
     pub fn beyond(mut self, known: &Self) -> Self {
-        // Of those that nobody kept, only their number can be held against the other.
+        // Of those that nobody kept, only their number can be compared with the other.
         for (key, count) in &mut self.counts {
             *count = count.saturating_sub(known.not_kept(*key));
         }
@@ -78,7 +78,7 @@ impl Problems {
         self
     }
 
-    /// How many of a code and weight are counted only.
+    /// How many of a code and severity are counted only.
     fn not_kept(&self, key: (Code, Severity)) -> u64 {
         let kept = self.kept.iter().filter(|f| (f.code, f.severity) == key);
         let count = self.counts.get(&key).copied().unwrap_or_default();
@@ -90,7 +90,7 @@ impl Problems {
         &self.kept
     }
 
-    /// The problems kept whole by the file that they are in: whoever tells of one file after the other would
+    /// The problems kept whole by the file that they are in: whoever reports one file after the other would
     /// else look through all of them for each.
     pub fn by_file(&self) -> ByFile<'_> {
         let mut by_file = ByFile::new();
@@ -101,7 +101,7 @@ impl Problems {
         by_file
     }
 
-    /// Changes those kept whole, one by one; counts follow when a weight changes.
+    /// Changes those kept whole, one by one; counts follow when a severity changes.
     pub fn edit(&mut self, mut change: impl FnMut(&mut Problem)) {
         for problem in &mut self.kept {
             let before = (problem.code, problem.severity);
@@ -150,7 +150,7 @@ impl Problems {
         self.counts.retain(|(code, _), _| wanted(*code));
     }
 
-    /// How many there are of each code and weight, kept or not.
+    /// How many there are of each code and severity, kept or not.
     pub fn counts(&self) -> impl Iterator<Item = (Code, Severity, u64)> {
         self.counts.iter().map(|(&(code, severity), &count)| (code, severity, count))
     }
@@ -160,7 +160,7 @@ impl Problems {
         self.counts().map(|(code, severity, count)| Count { code, severity, count }).collect()
     }
 
-    /// How many there are of a weight.
+    /// How many there are of a severity.
     pub fn count(&self, severity: Severity) -> u64 {
         self.counts().filter(|c| c.1 == severity).map(|c| c.2).fold(0, u64::saturating_add)
     }
@@ -176,7 +176,7 @@ impl Problems {
         self.counts.is_empty()
     }
 
-    /// The greatest weight among them.
+    /// The greatest severity among them.
     pub fn worst(&self) -> Option<Severity> {
         self.counts().map(|c| c.1).max()
     }

@@ -1,7 +1,7 @@
 //! Metadata records as kafka-dump-log 4.4.0 reads them, and its words for those it cannot read.
 //!
 //! Kafka is laxer than [`decode`](super::dynamic::decode) in some places: it reads a version above the
-//! highest known by the rules of the highest, passes over the size of known tagged fields, and takes
+//! highest known by the rules of the highest, skips the size of known tagged fields, and takes
 //! negative numbers for null or small. For the one output that must be Kafka's, so does this.
 
 use super::dynamic::{Decoded, Rules, decode_body};

@@ -36,7 +36,7 @@ pub enum ControlRecord<'a> {
     },
 }
 
-/// A control record and what stands around it.
+/// A control record and what is around it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ControlReading<'a> {
     /// The type in the key.
@@ -111,8 +111,8 @@ pub fn control_schema_version(type_id: i16, value: &[u8]) -> i16 {
     i16::from(type_id == LeaderChangeMessage::TYPE && value.starts_with(&[0, 1]))
 }
 
-/// Reads as [`read_control`] does, keeps what is left after the record, and tells where each field
-/// stands in the value.
+/// Reads as [`read_control`] does, keeps what is left after the record, and shows where each field
+/// is in the value.
 ///
 /// # Errors
 /// When the key or the value cannot be read.

@@ -1,7 +1,7 @@
 //! Records read by schema: any record of any set of schemas, field by field.
 //!
 //! Reading a record walks it once, to check it and to find its end. Its values are then read where they
-//! stand each time they are asked for, so that memory never depends on what counts the input names.
+//! are each time they are asked for, so that memory never depends on what counts the input names.
 
 mod reader;
 
@@ -138,7 +138,7 @@ pub struct FieldView<'a> {
     pub span: Option<Range<usize>>,
 }
 
-/// A record or nested struct, read where it stands.
+/// A record or nested struct, read where it is.
 #[derive(Clone, Copy, Debug)]
 pub struct Struct<'a> {
     layout: &'a schema::Struct,
@@ -159,7 +159,7 @@ impl Tags {
     }
 }
 
-/// A list, read where it stands.
+/// A list, read where it is.
 #[derive(Clone, Copy, Debug)]
 pub struct List<'a> {
     item: &'a Type,
@@ -233,7 +233,7 @@ impl<'a> Struct<'a> {
         self.fields().find(|f| f.field.name == name)
     }
 
-    /// Where the tagged fields stand that the record holds. Of one that is there several times the last counts.
+    /// Where the tagged fields are that the record holds. Of one that is there several times the last counts.
     fn tags(&self) -> Tags {
         let mut tags = Tags::default();
         if self.has_tags() {
@@ -270,7 +270,7 @@ impl<'a> Struct<'a> {
         count
     }
 
-    /// Tells each tagged field that the schema does not know: its tag and where its bytes stand in the
+    /// Reports each tagged field that the schema does not know: its tag and where its bytes are in the
     /// value of the record.
     pub fn unknown_tags(&self, visit: &mut dyn FnMut(u32, Range<usize>)) {
         self.walk_tags(&mut |tag| {

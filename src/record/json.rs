@@ -8,7 +8,7 @@ use crate::text::{Append, Base64, JavaDouble};
 /// Which fields are not shown: given a struct and the index of a field of its schema.
 pub type Hide = fn(&Struct<'_>, usize) -> bool;
 
-/// What stands in place of a value that is not shown.
+/// What is in place of a value that is not shown.
 pub const REDACTED: &str = "[redacted]";
 
 /// Writes records as JSON, each at the end of a text.

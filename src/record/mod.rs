@@ -1,7 +1,7 @@
 //! Records of the metadata log: the frame of a value, the typed form of every metadata and control
 //! record, and the form by schema that also serves records whose type is only known at run time.
 //!
-//! Records borrow the bytes they stand in and allocate nothing. What cannot be read is told apart by
+//! Records borrow the bytes they are in and allocate nothing. What cannot be read is distinguished by
 //! how far reading came ([`Unread`]); nothing is guessed.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
@@ -45,7 +45,7 @@ pub struct Reading<'a> {
     pub frame: Frame<'a>,
     pub record: MetadataRecord<'a>,
     /// How many tagged fields that the schema does not know it holds, nested ones included. Each is
-    /// kept in `unknown_tags` of the struct it stands in.
+    /// kept in `unknown_tags` of the struct it is in.
     pub unknown_tags: u32,
 }
 
@@ -75,7 +75,7 @@ pub fn read(value: &[u8]) -> Result<Reading<'_>, Unread<'_>> {
     read_with(value, &mut ())
 }
 
-/// Reads as [`read`] does and tells where each field stands in the value, also those before a fault.
+/// Reads as [`read`] does and shows where each field is in the value, also those before a fault.
 ///
 /// # Errors
 /// [`Unread`] says how far reading came.
@@ -113,7 +113,7 @@ fn read_only<'a, R: Wire<'a>>(value: &'a [u8], api_key: i16, highest: i16) -> Op
 }
 
 /// One of the lists of ids of a PartitionRecord, by its value: its replicas (0), the ISR (1), those being
-/// removed (2) or added (3). What stands behind it is not read. Nothing for any other value.
+/// removed (2) or added (3). What comes after it is not read. Nothing for any other value.
 #[inline]
 pub fn partition_list(value: &[u8], place: usize) -> Option<Array<'_, i32>> {
     let frame = Frame::parse(value).ok()?;
@@ -158,7 +158,7 @@ mod tests {
     use crate::bytes::Fault;
     use crate::ids::Uuid;
 
-    /// A part of the layout stands in `partition_list`: the generated reader has all of it.
+    /// A part of the layout is in `partition_list`: the generated reader has all of it.
     #[test]
     fn a_list_alone_is_that_of_the_whole_record() {
         for version in 0..=PartitionRecord::HIGHEST_VERSION {

@@ -1,5 +1,5 @@
 //! The bytes of a record, piece by piece: what each byte is there for, from the length of its frame to
-//! its last tag. The pieces without parts of their own stand one after the other, with no gap.
+//! its last tag. The pieces without parts of their own are one after the other, with no gap.
 
 use super::dynamic::{self, List, Struct, Value};
 use super::frame::Frame;
@@ -14,7 +14,7 @@ pub struct Piece<'a> {
     /// What they are: `attributes`, `value.apiKey`, `data.endPoints[0].name`; a word in parentheses
     /// where the bytes belong to no field: `(count)` of a list, `(tag)` before a tagged field.
     pub path: String,
-    /// Where they stand, counted from the first byte of the record.
+    /// Where they are, counted from the first byte of the record.
     pub span: Range<usize>,
     /// How deep in the record: 0 for the frame.
     pub depth: usize,
@@ -112,7 +112,7 @@ impl<'a> Apart<'a> {
         Ok(number)
     }
 
-    /// So many bytes; none for a negative number, which stands for null.
+    /// So many bytes; none for a negative number, which represents null.
     fn block(&mut self, c: &mut Cursor<'a>, size: i64) -> Result<Range<usize>, Malformed> {
         let start = c.position();
         c.take(usize::try_from(size).unwrap_or(0))?;
@@ -189,7 +189,7 @@ impl<'a> Apart<'a> {
         self.structure("data", data, data.span(), start, 1);
     }
 
-    /// The fields of a struct, and what stands between them. `span` and those of fields count from the
+    /// The fields of a struct, and what is between them. `span` and those of fields count from the
     /// start of the value, which is at `start` in the record.
     fn structure(&mut self, path: &str, data: &Struct<'a>, span: Range<usize>, start: usize, depth: usize) {
         let mut parts = Vec::new();

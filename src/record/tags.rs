@@ -56,7 +56,7 @@ pub(super) struct TagWalk {
     start: usize,
     known: u32,
     unknown: u32,
-    /// Where the count stands, and the greatest tag so far; only looked at by a strict listener.
+    /// Where the count is, and the greatest tag so far; only looked at by a strict listener.
     at: usize,
     greatest: Option<u32>,
 }

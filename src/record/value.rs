@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;
 
-/// Where the fields of a record stand, told while it is decoded. `()` listens to nothing.
+/// Where the fields of a record are, reported while it is decoded. `()` listens to nothing.
 pub trait Spans {
     /// Whether [`Spans::odd`] wants to hear. Looking for what is odd costs time, so it is left out
     /// otherwise.
@@ -19,7 +19,7 @@ pub trait Spans {
     /// value.
     fn field(&mut self, name: &'static str, start: usize, end: usize);
 
-    /// A tagged field that the schema does not know was passed over: its tag and its bytes.
+    /// A tagged field that the schema does not know was skipped: its tag and its bytes.
     fn unknown_tag(&mut self, tag: u32, start: usize, end: usize);
 
     /// Bytes that read well and that no writer of Kafka's makes, at a byte of the value.
@@ -144,7 +144,7 @@ pub(super) fn compact_length<S: Spans>(cursor: &mut Cursor<'_>, spans: &mut S) -
     Ok(uvarint(cursor, spans)?.checked_sub(1))
 }
 
-/// Reads an unsigned varint, and tells one that is longer than it need be.
+/// Reads an unsigned varint, and shows one that is longer than it need be.
 #[inline(always)]
 pub(super) fn uvarint<S: Spans>(cursor: &mut Cursor<'_>, spans: &mut S) -> Read<u32> {
     let at = cursor.position();
@@ -193,7 +193,7 @@ impl<'a> Text<'a> {
         Self(bytes)
     }
 
-    /// The bytes as they stand there.
+    /// The bytes as they are there.
     pub fn bytes(self) -> &'a [u8] {
         self.0
     }
@@ -444,7 +444,7 @@ impl<'a, T: Wire<'a>> ExactSizeIterator for Items<'a, T> {}
 /// A field that only some versions have, or a tagged one. Each state carries the value that counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Field<T> {
-    /// The record's version does not have it; the schema default stands in.
+    /// The record's version does not have it; the schema default applies.
     NotInVersion(T),
     /// The version has it as a tagged field, and the record leaves it out, which means the schema
     /// default.
@@ -487,7 +487,7 @@ impl<T> Field<T> {
     }
 }
 
-/// Reads a field and tells where it stands.
+/// Reads a field and shows where it is.
 #[inline(always)]
 pub(super) fn field<'a, T: Wire<'a>, S: Spans>(
     cursor: &mut Cursor<'a>,

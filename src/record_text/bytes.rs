@@ -28,7 +28,7 @@ const HEADER: [(&str, usize, usize); 13] = [
 /// A field with its bytes.
 #[derive(Clone, Debug)]
 pub(crate) struct Part<'a> {
-    /// Its name, with those of what it stands in; raw.
+    /// Its name, with those of what it is in; raw.
     pub(crate) path: String,
     /// The byte of the buffer that it begins at.
     pub(crate) position: u64,
@@ -66,7 +66,7 @@ pub(crate) fn header<'a>(batch: &Batch<'a>) -> Vec<Part<'a>> {
     HEADER.iter().map(part).collect()
 }
 
-/// A record, its length first. Positions are those of the buffer that it stands in.
+/// A record, its length first. Positions are those of the buffer that it is in.
 pub(crate) fn record<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: bool) -> Vec<Part<'a>> {
     let trusted = batch.is_crc_right();
     let is_control = batch.header().is_control();

@@ -1,4 +1,4 @@
-//! What a record turned out to be, and what is known of it where it stands.
+//! What a record turned out to be, and what is known of it where it is.
 
 use super::transactions::Within;
 use crate::error::Place;
@@ -85,7 +85,7 @@ pub(crate) struct Step<'w, 'l> {
     pub(crate) about: About<'l>,
     /// The topics seen so far.
     pub(crate) names: &'w TopicNames<'l>,
-    /// The metadata transaction that it stands in.
+    /// The metadata transaction that it is in.
     pub(crate) within: Option<&'w Within>,
     /// The offset in the log: of a record in a snapshot, the last one that the snapshot contains.
     pub(crate) offset: Offset,

@@ -15,7 +15,7 @@ const ITEMS: usize = 20;
 /// only when they are there.
 pub(crate) struct Fields<'f, 'a> {
     pub(crate) data: &'f Struct<'a>,
-    /// Schema names of fields that stand elsewhere on the line.
+    /// Schema names of fields that are elsewhere on the line.
     pub(crate) but: &'f [&'f str],
     pub(crate) reveal: bool,
 }

@@ -47,7 +47,7 @@ pub(crate) struct Line<'s, 'w, 'l, P> {
     pub(crate) step: &'s Step<'w, 'l>,
     pub(crate) reveal: bool,
     pub(crate) paint: P,
-    /// Whether the type and what the record is about are left out: they stand in columns of their own.
+    /// Whether the type and what the record is about are left out: they are in columns of their own.
     pub(crate) only_value: bool,
 }
 

@@ -94,7 +94,7 @@ fn value<'a>(data: &Struct<'a>, name: &str) -> Option<Value<'a>> {
     }
 }
 
-/// Whether a whole value is not shown, since its fields cannot be told apart for certain: its type may
+/// Whether a whole value is not shown, since its fields cannot be distinguished for certain: its type may
 /// carry secrets, or has perhaps become another by damage. `trusted`: whether the CRC of its batch is
 /// right.
 pub(crate) fn hides_value(trusted: bool, api_key: Option<i16>, value: &[u8]) -> bool {

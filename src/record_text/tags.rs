@@ -1,10 +1,10 @@
-//! Tagged fields that no schema knows, wherever in a record they stand.
+//! Tagged fields that no schema knows, wherever in a record they are.
 
 use crate::record::Field;
 use crate::record::dynamic::{Struct, Value};
 use std::fmt;
 
-/// Where a struct stands in a record: nothing for the record itself, else as `endPoints[1]`. It is put
+/// Where a struct is in a record: nothing for the record itself, else as `endPoints[1]`. It is put
 /// into words only for the few that have something to tell.
 pub(crate) struct Within<'a> {
     above: Option<&'a Within<'a>>,
@@ -33,7 +33,7 @@ impl fmt::Display for Within<'_> {
     }
 }
 
-/// Tells each one: the struct that it stands in, its tag, its bytes.
+/// Reports each one: the struct that it is in, its tag, its bytes.
 pub(crate) fn each<'a>(data: &Struct<'a>, visit: &mut dyn FnMut(&Within<'_>, u32, &'a [u8])) {
     let record = Within { above: None, name: "", index: None };
     within(&record, data, visit);

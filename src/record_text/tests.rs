@@ -40,7 +40,7 @@ fn told(log: &Arc<Log>, query: Query, met: &mut HashMap<Id, About<'static>>) {
     history.read(log, &()).unwrap();
 }
 
-/// The leaves below a node that stand for an object.
+/// The leaves below a node that represent an object.
 fn leaves(tree: &Tree<'_>, node: &Node, all: &mut Vec<(Id, String)>) {
     match node.object() {
         _ if node.is_directory() => tree.children(node).iter().for_each(|child| leaves(tree, &child.node, all)),

@@ -1,12 +1,12 @@
 //! The metadata transactions of the segments, found before anything is printed: whether a record
-//! applies is only told by a later one.
+//! applies is only reported by a later one.
 
 use crate::log::{Batch, Log};
 use crate::record::{self, Frame, MetadataRecord};
 use crate::source::RecordRef;
 use crate::text::named;
 
-/// A transaction that records stand in.
+/// A transaction that records are in.
 #[derive(Clone, Debug)]
 pub(crate) struct Within {
     pub(crate) name: Option<String>,

@@ -126,7 +126,7 @@ fn listed(files: &Files, folder: &Path) -> Result<Vec<PathBuf>> {
 }
 
 fn text(files: &Files, path: &Path) -> Result<String> {
-    // One byte more than a text may have, so that a longer one is told.
+    // One byte more than a text may have, so that a longer one is reported.
     let most = u64::try_from(MAX_TEXT).unwrap_or(u64::MAX).saturating_add(1);
     let (bytes, _) = files.head(path, most).map_err(|e| Error::io(e, path))?;
     let text = String::from_utf8(bytes).map_err(|_| {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 /// Structs may be nested this deep. Kafka's deepest is three.
 const MAX_DEPTH: usize = 8;
-/// Fields that a record may have, those of nested structs counted wherever they stand.
+/// Fields that a record may have, those of nested structs counted wherever they are.
 const MAX_FIELDS: usize = 4096;
 /// Bytes of a text. Kafka's largest record schema has 3,000.
 pub(super) const MAX_TEXT: usize = 1 << 20;
@@ -25,7 +25,7 @@ pub enum Loaded {
 
 /// Reads record schemas from a text in the notation of Kafka's message generator: one record as an
 /// object, `//` comments allowed, or several in a list. JSON that is no schema of a metadata record is
-/// told as such.
+/// reported as such.
 ///
 /// # Errors
 /// [`ErrorKind::Schema`] with line, record and field when the text is no JSON, has a key or a type that

@@ -180,7 +180,7 @@ pub struct Field {
     pub name: String,
     /// The key in Kafka's JSON: the name with its first letter lowered.
     pub json_name: String,
-    /// What stands before its value in JSON when others do: `,"leaderEpoch":`.
+    /// What comes before its value in JSON when others do: `,"leaderEpoch":`.
     pub json_key: String,
     /// What its value is.
     pub kind: Type,
@@ -201,7 +201,7 @@ pub struct Field {
 }
 
 impl Field {
-    /// Whether its value stands among the tagged fields at a version.
+    /// Whether its value is among the tagged fields at a version.
     pub fn is_tagged(&self, version: i16) -> bool {
         self.tagged.contains(version)
     }

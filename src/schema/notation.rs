@@ -6,7 +6,7 @@ use jsonc_parser::ast::{Array, Object, Value};
 use jsonc_parser::common::Ranged as _;
 use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
 
-/// Something wrong with a text, and the byte of it where it stands.
+/// Something wrong with a text, and the byte of it where it is.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Fault {
     pub(super) at: usize,
@@ -22,7 +22,7 @@ impl Fault {
 
 pub(super) type Read<T> = Result<T, Fault>;
 
-/// A string of the text, and where it stands.
+/// A string of the text, and where it is.
 #[derive(Clone, Debug)]
 pub(super) struct Word {
     pub(super) at: usize,
@@ -148,7 +148,7 @@ fn as_array<'v, 't>(value: &'v Value<'t>) -> Read<&'v Array<'t>> {
     }
 }
 
-/// An object of which every key is known and stands there once.
+/// An object of which every key is known and is there once.
 struct Keys<'v, 't>(&'v Object<'t>);
 
 impl<'v, 't> Keys<'v, 't> {

@@ -1,9 +1,9 @@
 //! The members of a tar, a gzip of one, a zip, or a gzip of one file, as files in directories; also what comes
 //! through a pipe.
 //!
-//! What stands in a file as it is (all of a plain tar, stored members of a zip) is a part of the mapped file, and
+//! What is in a file as it is (all of a plain tar, stored members of a zip) is a part of the mapped file, and
 //! members of a zip are expanded when they are asked for. All else is read once, and of that only what metadata is
-//! told from is kept. What is expanded comes out of one [`MemoryBudget`], which grows with the archive's own
+//! read from is kept. What is expanded comes out of one [`MemoryBudget`], which grows with the archive's own
 //! size, so that no small file fills the memory.
 
 mod expand;
@@ -30,7 +30,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tar::{Fault, Plain, Tar};
 
-/// The size up to which an archive has no more than [`Archives::of`] is told, and behind which each byte
+/// The size up to which an archive has no more than [`Archives::of`] is given, and behind which each byte
 /// brings more: 1 MiB.
 const AT_FIRST: u64 = 1 << 20;
 /// What each byte beyond those allows. Metadata compresses to a tenth or so.
@@ -54,11 +54,11 @@ pub struct Archive {
     met: u64,
     /// What looks at the beginnings of deflated members may still expand to.
     looks: MemoryBudget,
-    /// Tells what is kept of a stream.
+    /// Reports what is kept of a stream.
     worth: Judge,
 }
 
-/// Tells what a file is worth by its path and its beginning.
+/// Reports what a file is worth by its path and its beginning.
 pub(crate) type Judge = fn(&Path, &[u8]) -> Worth;
 
 #[derive(Clone, Debug)]
@@ -259,7 +259,7 @@ impl Archive {
         Below { members, inner }
     }
 
-    /// Whether anything lies below a path.
+    /// Whether anything is below a path.
     pub(super) fn is_dir(&self, path: &Path) -> bool {
         let Ok(inner) = path.strip_prefix(&self.path) else {
             return false;
@@ -269,7 +269,7 @@ impl Archive {
         (inner == Path::new("") && !self.members.contains_key(inner)) || below.any(|(name, _)| name != inner)
     }
 
-    /// What lies directly in a directory.
+    /// What is directly in a directory.
     pub(super) fn list(&self, folder: &Path) -> Option<Vec<PathBuf>> {
         let inner = folder.strip_prefix(&self.path).ok()?;
         let mut found: Vec<PathBuf> = Vec::new();

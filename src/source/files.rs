@@ -1,4 +1,4 @@
-//! Where files are looked for: on the disk, or in an archive that lies there.
+//! Where files are looked for: on the disk, or in an archive that is there.
 
 use super::archive::{Archive, Judge, is_archive};
 use super::{Buffer, BufferId, Lease, MemoryBudget, Opening, STDIN, Source, is_device};
@@ -16,7 +16,7 @@ pub enum Files {
     /// Those of the operating system.
     #[default]
     Disk,
-    /// The members of an archive, named as if it were a folder: `backup.tar.gz/node1/meta.properties`.
+    /// The members of an archive, named as if it were a directory: `backup.tar.gz/node1/meta.properties`.
     Archive(Arc<Archive>),
 }
 
@@ -80,7 +80,7 @@ impl Files {
         self.archive().is_some_and(|archive| archive.is_packed(path))
     }
 
-    /// What is wrong with the archive itself, as far as it concerns what lies below a path.
+    /// What is wrong with the archive itself, as far as it concerns what is below a path.
     pub fn problems(&self, path: &Path) -> Problems {
         let archive = self.archive();
         archive.map_or_else(Problems::default, |archive| archive.problems(path))
@@ -192,7 +192,7 @@ impl Files {
         }
     }
 
-    /// What lies directly in a directory, in no order. A link is told as one and not followed.
+    /// What is directly in a directory, in no order. A link is reported as one and not followed.
     ///
     /// # Errors
     /// When the operating system refuses.
@@ -224,11 +224,11 @@ impl Files {
         Ok(paths.into_iter().map(entry).collect())
     }
 
-    /// The directory that a directory lies in; nothing above an archive.
+    /// The directory that a directory is in; nothing above an archive.
     pub fn above(&self, folder: &Path) -> Option<PathBuf> {
         match self {
             Self::Archive(archive) if folder == &**archive.path() => None,
-            // The directory "x" lies in "", and "." in "..".
+            // The directory "x" is in "", and "." in "..".
             _ => Some(match folder.parent() {
                 Some(parent) if folder.file_name().is_some() => parent.to_path_buf(),
                 _ => folder.join(".."),

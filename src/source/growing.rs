@@ -39,14 +39,14 @@ impl Growing {
         unsafe { std::slice::from_raw_parts(self.memory.as_ptr(), filled) }
     }
 
-    /// Adds up to `most` bytes: `write` puts them into memory that nobody else sees and tells how many
-    /// of them, from the first on, are to be there. Tells how many came to be.
+    /// Adds up to `most` bytes: `write` puts them into memory that nobody else sees and returns how many
+    /// of them, from the first on, are to be there. Reports how many came to be.
     #[expect(unsafe_code, reason = "as for `bytes`")]
     pub(super) fn add(&self, most: usize, write: impl FnOnce(&mut [u8]) -> io::Result<usize>) -> io::Result<usize> {
         let _alone = self.adding.lock().unwrap_or_else(PoisonError::into_inner);
         let filled = self.filled.load(Ordering::Relaxed);
         let free = self.memory.len().saturating_sub(filled).min(most);
-        // SAFETY: the range lies inside the mapping and behind `filled`, so no slice of `bytes` reaches
+        // SAFETY: the range is inside the mapping and behind `filled`, so no slice of `bytes` reaches
         // it; the lock keeps every other writer out. The memory is the system's zeros at first.
         let room = unsafe {
             let start = self.memory.as_mut_ptr().add(filled);

@@ -9,7 +9,7 @@ use std::time::Duration;
 /// How long a writer may pause once it has begun. A failing disk needs half a minute for a block.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// Bytes that a thread reads ahead, so that a writer who pauses for ever can be told.
+/// Bytes that a thread reads ahead, so that a writer who pauses forever can be detected.
 pub(super) struct Piped {
     parts: Receiver<io::Result<Vec<u8>>>,
     part: Vec<u8>,

@@ -11,7 +11,7 @@ use std::ops::Range;
 /// Rows that one core looks at before it reports.
 const CHUNK: usize = 1 << 14;
 
-/// Called with the number of rows that are done since the last call; says whether to go on.
+/// Called with the number of rows that are done since the last call; says whether to continue.
 pub type GoOn<'w> = &'w (dyn Fn(usize) -> bool + Sync);
 
 /// The rows among these that pass all filters, in their order; none when it was stopped.

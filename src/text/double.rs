@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     /// Bits and text by a real Java 17, over values where it prints the shortest digits; the head of
-    /// the file tells the program.
+    /// the file shows the program.
     #[test]
     fn prints_as_java_does() {
         let mut seen = 0;

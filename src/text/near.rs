@@ -1,4 +1,4 @@
-//! How near two names are to each other, to tell what a name that leads nowhere may have meant.
+//! How near two names relate to each other, to tell what a name that leads nowhere may have meant.
 
 /// How many letters two names differ by, case aside; nothing when they have little in common.
 pub fn distance(a: &str, b: &str) -> Option<usize> {

@@ -6,7 +6,7 @@ use std::cmp::Ordering;
 /// names. It differs from the order of code points only between the characters from U+E000 to U+FFFF
 /// and those above, which Java writes as surrogates below them.
 pub fn java_cmp(a: &str, b: &str) -> Ordering {
-    // Names that are sorted often begin alike: eight bytes at a time are passed over.
+    // Names that are sorted often begin alike: eight bytes at a time are skipped.
     let [(eights, _), (others, _)] = [a, b].map(|text| text.as_bytes().as_chunks::<8>());
     let same = eights.iter().zip(others).take_while(|(x, y)| x == y);
     let same = same.count();

@@ -4,7 +4,7 @@
 use super::escape;
 use std::borrow::Cow;
 
-/// A component as it stands in a path. Quoted when it is empty, is `.` or `..`, has a slash, begins
+/// A component as it is in a path. Quoted when it is empty, is `.` or `..`, has a slash, begins
 /// with a quote, or holds characters that cannot be seen; inside quotes a quote or backslash has a
 /// backslash before it, and what cannot be seen is written as [`crate::text::Escaped`] writes it.
 pub fn quote(name: &str) -> Cow<'_, str> {
@@ -86,7 +86,7 @@ fn quoted(text: &str) -> Option<(String, &str)> {
     None
 }
 
-/// The character that an escape stands for, its backslash already taken.
+/// The character that an escape represents, its backslash already taken.
 fn unescaped(chars: &mut std::str::CharIndices<'_>) -> Option<char> {
     let mut digits = String::new();
     match chars.next()?.1 {

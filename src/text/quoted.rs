@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// A name in double quotes, as it stands in a sentence. Of one that is longer than any name that Kafka
+/// A name in double quotes, as it is in a sentence. Of one that is longer than any name that Kafka
 /// accepts only the beginning is given: a record may have 32,767 bytes of it, and a log thousands of those.
 #[derive(Clone, Copy, Debug)]
 pub struct Quoted<'a>(pub &'a str);

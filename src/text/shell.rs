@@ -39,7 +39,7 @@ pub fn shell_word(word: &str) -> Cow<'_, str> {
     Cow::Owned(out)
 }
 
-/// A line of a script that the shell passes over: nothing in it ends the line.
+/// A line of a script that the shell skips: nothing in it ends the line.
 pub fn shell_comment(text: &str) -> String {
     format!("# {}", Escaped(text))
 }

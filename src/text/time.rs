@@ -174,7 +174,7 @@ impl fmt::Display for NotATime {
 
 impl std::error::Error for NotATime {}
 
-/// The millisecond in which a point in time lies, from RFC 3339 text. Without a zone it is in UTC, without a
+/// The millisecond in which a point in time is, from RFC 3339 text. Without a zone it is in UTC, without a
 /// time of day it is midnight.
 ///
 /// # Errors
@@ -203,7 +203,7 @@ pub fn parse_time(text: &str) -> Result<Timestamp, NotATime> {
 mod tests {
     use super::*;
 
-    /// Milliseconds and text by a real Java; the head of the file tells the program.
+    /// Milliseconds and text by a real Java; the head of the file shows the program.
     #[test]
     fn java_time_is_javas() {
         let mut seen = 0;

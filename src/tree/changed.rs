@@ -19,7 +19,7 @@ impl Tree<'_> {
                 for mut node in places(change.id) {
                     while node != Node::Root {
                         let above = self.parent(&node);
-                        // What stands above one that is known is known as well.
+                        // What is above one that is known is known as well.
                         if !seen.insert(node) {
                             break;
                         }

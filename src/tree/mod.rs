@@ -320,7 +320,7 @@ impl<'a> Tree<'a> {
         found
     }
 
-    /// The object that a node is or tells of.
+    /// The object that a node is or describes.
     pub fn object(&self, node: &Node) -> Option<Object<'a>> {
         Object::of(self.state, node.object()?)
     }
@@ -358,7 +358,7 @@ pub fn topic_fields(topic: &Topic) -> &'static [&'static str] {
     if topic.mirror().is_some() { all } else { &["id", "name"] }
 }
 
-/// The partitions of a topic in the order of their names: 10 stands before 2.
+/// The partitions of a topic in the order of their names: 10 comes before 2.
 pub fn partitions(topic: &Topic) -> Vec<&Partition> {
     let mut all: Vec<&Partition> = topic.partitions().iter().collect();
     all.sort_by_cached_key(|partition| decimal_key(partition.id()));

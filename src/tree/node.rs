@@ -1,4 +1,4 @@
-//! The nodes: what each stands for.
+//! The nodes: what each represents.
 
 use crate::ids::Uuid;
 use crate::image::{Entity, Resource};
@@ -54,7 +54,7 @@ pub enum Node {
 }
 
 impl Node {
-    /// The object that it is, or tells of.
+    /// The object that it is or describes.
     pub fn object(&self) -> Option<Id> {
         match self {
             Self::Topic(_, id) | Self::TopicField(_, id, _) => Some(Id::Topic(*id)),

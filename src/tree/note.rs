@@ -1,4 +1,4 @@
-//! What stands beside a name at a glance: how many there are, and a sign where something needs eyes.
+//! What is beside a name at a glance: how many there are, and a sign where something needs eyes.
 
 use super::{Node, TopicsBy, Tree};
 use crate::image::Standing;

@@ -21,7 +21,7 @@ pub struct ShellTree<'a> {
     provenance: Provenance,
 }
 
-/// What a name of the shell's tree stands for.
+/// What a name of the shell's tree represents.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ShellNode {
     /// A node that ours has too.
@@ -200,7 +200,7 @@ impl<'a> ShellTree<'a> {
 
     /// The places that a path leads to from a working directory, in listed order. Nothing in it is
     /// quoted: it is split at slashes only (`CommandUtils.splitPath`), and a component without wildcard
-    /// is a name as it stands (`GlobVisitor`).
+    /// is a name as it is (`GlobVisitor`).
     pub fn find(&self, from: &[String], path: &str) -> Vec<ShellPlace> {
         let mut found = vec![ShellPlace { path: Vec::new(), node: ShellNode::Node(Node::Root) }];
         for component in components(from, path) {

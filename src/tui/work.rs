@@ -162,7 +162,7 @@ mod tests {
     use std::sync::mpsc::channel;
 
     #[test]
-    fn an_answer_comes_with_an_event_and_a_dropped_task_is_told() {
+    fn an_answer_comes_with_an_event_and_a_dropped_task_is_canceled() {
         let (sender, events) = channel();
         let work = Work::Beside(sender);
         let mut task = Some(work.start(|watch| {

@@ -1,4 +1,4 @@
-//! A snapshot held against its name, its own shape, and the log.
+//! A snapshot compared with its name, its own shape, and the log.
 
 use super::walk::place_of;
 use crate::ids::Timestamp;
@@ -22,7 +22,7 @@ pub(super) fn alone(file: &LogFile, log: &Log, problems: &mut Problems) {
     }
 }
 
-/// A header that is not first, a footer that is not last. That there is one of each, opening tells.
+/// A header that is not first, a footer that is not last. That there is one of each, opening shows.
 fn ends(file: &LogFile, log: &Log, problems: &mut Problems) {
     let last = file.batches().end.checked_sub(1);
     let mut first = true;
@@ -66,7 +66,7 @@ pub(super) fn against_log(file: &LogFile, log: &Log, problems: &mut Problems) {
     let Some(batch) = log.batch_with(end.plus(-1)) else {
         return;
     };
-    // That it is of another history than the log is told when the log is opened.
+    // That it is of another history than the log is reported when the log is opened.
     let last = log.segments().last();
     let last = last.and_then(|file| log.batches_of(file).next_back());
     if last.is_some_and(|last| last.header().epoch < epoch) {

@@ -19,7 +19,7 @@ const SMALL: &[(&str, bool)] = &[
     ("partition.metadata", false),
 ];
 
-/// Checks what lies beside the files of a log.
+/// Checks what is beside the files of a log.
 pub(super) fn check(log: &Log, report: &mut Report) {
     let paths = beside(log);
     let storage = log.storage();

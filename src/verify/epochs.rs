@@ -118,7 +118,7 @@ impl Epochs {
         let mut wrong = Vec::new();
         let first = file.entries.first().map_or(start, |entry| entry.1);
         for &(epoch, offset) in &file.entries {
-            // That the log went on behind its end is a problem of its own.
+            // That the log continued behind its end is a problem of its own.
             if offset < start || offset >= end {
                 continue;
             }

@@ -1,5 +1,5 @@
-//! Indexes beside a segment. Kafka makes them anew at every start of a metadata log, so what is wrong
-//! with one costs nothing by itself; it tells that the files are not of one moment or one log.
+//! Indexes beside a segment. Kafka makes them again at every start of a metadata log, so what is wrong
+//! with one costs nothing by itself; it shows that the files are not of one moment or one log.
 
 use crate::bytes::Cursor;
 use crate::error::Place;

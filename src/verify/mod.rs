@@ -1,6 +1,6 @@
 //! Every check of the bytes: what one reading of the state finds, and besides what only costs time to
 //! look for: the encoding of every record, snapshots that the state does not rest on, indexes, and
-//! the small files beside the log held against it.
+//! the small files beside the log compared with it.
 //!
 //! Nothing here changes what the state is; that is `image`'s to say.
 
@@ -35,7 +35,7 @@ pub struct Report {
     /// The metadata directory; none when one file was given.
     pub folder: Option<PathBuf>,
     /// Every file that was looked at: those of the state in reading order, then snapshots that are
-    /// passed over, then indexes and small files. Last what is left unread on purpose.
+    /// skipped, then indexes and small files. Last what is left unread on purpose.
     pub files: Vec<Checked>,
     /// All that was found, in the order in which it was met.
     pub problems: Problems,
@@ -141,7 +141,7 @@ pub struct Progress {
     pub of: u64,
 }
 
-/// Checks everything in reach of a path, as [`Log::open`] takes one. `watch` is told again and
+/// Checks everything below a path, as [`Log::open`] takes one. `watch` is informed again and
 /// again how far it has come.
 ///
 /// # Errors
@@ -262,7 +262,7 @@ fn check_alone(
     for problem in state.problems().kept() {
         // Small files beside it are those beside the log.
         let beside = matches!(problem.code, Code::BadSideFile | Code::SideFileMismatch);
-        // One that damage kept from being used was told when the log was opened.
+        // One that damage kept from being used was reported when the log was opened.
         let mut told = report.problems.kept().iter();
         let told = told.any(|f| f.code == problem.code && f.place == problem.place);
         if !beside && !told && !known.contains(&problem.code) {
@@ -276,7 +276,7 @@ fn check_alone(
     }
 }
 
-/// What `format` left in the log dir, which is the directory above the metadata directory.
+/// What `format` left in the log directory, which is the directory above the metadata directory.
 fn bootstrap_above(log: &Log) -> Option<Arc<Path>> {
     let above = log.storage().above(log.folder()?)?;
     let path = above.join("bootstrap.checkpoint");

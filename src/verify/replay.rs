@@ -1,4 +1,4 @@
-//! Snapshots proved: the log replayed up to the end of each, and held against what it holds.
+//! Snapshots proved: the log replayed up to the end of each, and compared with what it holds.
 //!
 //! A snapshot that differs makes every node that starts from it differ from those that replay the log.
 //! Kafka never compares the two.

@@ -54,7 +54,7 @@ pub enum Does {
 /// What Kafka would do, in its order. Nothing when it would open all that is there.
 // Kafka: KafkaRaftLog.createLog and recoverSnapshots, then RecordsSnapshotReader and RecordsIterator.
 pub(super) fn steps(log: &Log, problems: &Problems) -> Vec<Step> {
-    // One segment of a log tells nothing of a start: the files before it may be right where they belong.
+    // One segment of a log shows nothing of a start: the files before it may be right where they belong.
     if problems.counts().any(|(code, ..)| code == Code::HistoryMissing) {
         return Vec::new();
     }
@@ -164,7 +164,7 @@ fn swaps(problems: &Problems) -> impl Iterator<Item = Step> {
 fn cut(log: &Log, problems: &Problems, steps: &mut Vec<Step>) -> (Option<Offset>, Option<Epoch>) {
     let last = |before: Option<&Place>| {
         let is_cut = |file: &LogFile| before.is_some_and(|cut| cut.file.as_ref() == Some(file.path()));
-        // All segments up to the one that is cut, and of that one what stands before.
+        // All segments up to the one that is cut, and of that one what comes before.
         let is_later = |file: &&LogFile| before.is_some_and(|cut| Some(file.path()) > cut.file.as_ref());
         let files = log.segments().iter().take_while(|file| !is_later(file));
         // Kafka: LeaderEpochFileCache keeps the latest epoch, also when a batch of an earlier one follows.

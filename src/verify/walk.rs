@@ -25,7 +25,7 @@ pub(super) struct Walk {
 }
 
 impl Walk {
-    /// Walks one file. `step` is told the bytes of each batch.
+    /// Walks one file. `step` receives the bytes of each batch.
     pub(super) fn file(
         &mut self,
         log: &Log,
@@ -85,7 +85,7 @@ impl Walk {
 
     fn records(&mut self, log: &Log, batch: &Batch<'_>, problems: &mut Problems) -> u64 {
         let (mut index, mut read) = (0i64, 0u64);
-        // Faults were told when the state was read, and so was what cannot be decompressed.
+        // Faults were reported when the state was read, and so was what cannot be decompressed.
         let mut whole = true;
         for record in batch.records() {
             match record {

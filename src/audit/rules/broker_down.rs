@@ -49,7 +49,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     hits.follows("offline", all.offline, offline.map(|(topic, id)| format!("{}-{id}", topic.name())));
     hits.follows("too few in sync", all.read_only, None);
     hits.follows("out of sync", all.out_of_sync, None);
-    // Nothing tells whether a snapshot without a broker is of an outage or of a start.
+    // Nothing shows whether a snapshot without a broker is of an outage or of a start.
     let unseen = |broker: &Broker| {
         let origin = context.log().origin(broker.fenced_by);
         origin.is_some_and(|o| o.in_checkpoint && context.age(broker.fenced_by) < SEEN)

@@ -25,7 +25,7 @@ pub(super) const RULE: Rule = Rule {
 const LAST: i16 = 21;
 const OF_3_4: i16 = 8;
 
-/// Tells of a migration that is in this state.
+/// Reports a migration that is in this state.
 pub(super) fn tell(context: &Context<'_>, hits: &mut Violations<'_>, of: ZkMigrationState) {
     let image = context.image();
     let level = context.members().metadata_version.unwrap_or(0);

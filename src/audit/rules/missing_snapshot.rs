@@ -39,7 +39,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let after =
         log.batches().filter(|batch| !batch.in_checkpoint() && batch.counts() && batch.header().base_offset >= since);
     let (mut bytes, mut batches) = (0u64, 0u64);
-    // The longest time without a break: the interval begins anew with the process.
+    // The longest time without a break: the interval begins again with the process.
     let (mut passed, mut from, mut last) = (0i64, None, None);
     let mut pauses: BTreeSet<Offset> = context.growth().silences.iter().map(|silence| silence.after).collect();
     let own = context.growth().registrations.iter().filter(|node| context.own.is_none_or(|(id, _)| id.0 == node.id));

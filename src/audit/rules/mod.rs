@@ -104,7 +104,7 @@ pub(super) const FEW_REPLICAS: &str = under_min_isr::FEW_REPLICAS.0;
 
 use super::Rule;
 
-/// All rules, in the order in which problems of one weight are told: first what hurts clients.
+/// All rules, in the order in which problems of one severity are reported: first what hurts clients.
 pub const RULES: &[&Rule] = &[
     &server_properties::RULE,
     &old_metadata_version::RULE,
@@ -298,7 +298,7 @@ mod tests {
             assert!(!rule.title.ends_with('.'), "{id}");
             assert!(rule.title.starts_with(char::is_uppercase), "{id}");
             for text in rule.says {
-                // It goes on behind a count: a capital is that of a name, as in ACL.
+                // It continues behind a count: a capital is that of a name, as in ACL.
                 let word = text.split(' ').next().unwrap_or_default();
                 let is_name = word.chars().filter(|c| c.is_uppercase()).count() > 1;
                 assert!(!text.ends_with('.'), "{id}");

@@ -27,7 +27,7 @@ pub(super) const RULE: Rule = Rule {
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let members = context.members();
     let given = &members.static_voters;
-    // Without a list the quorum is dynamic, or another rule tells of it.
+    // Without a list the quorum is dynamic, or another rule reports it.
     if given.ids.is_empty() || !matches!(given.source, VoterSource::Named | VoterSource::Config(_)) {
         return;
     }

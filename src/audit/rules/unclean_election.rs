@@ -33,7 +33,7 @@ fn save(context: &Context<'_>, befallen: &Befallen) -> Option<String> {
     Some(format!("back up the directory {name} on broker {down} before you start it: it truncates to the new leader"))
 }
 
-/// Whether the last replica that led came back, or another rule tells of it already.
+/// Whether the last replica that led came back, or another rule reports it already.
 fn loses_nothing(context: &Context<'_>, befallen: &Befallen) -> bool {
     let Befallen { topic, before, after, .. } = befallen;
     let image = context.image();

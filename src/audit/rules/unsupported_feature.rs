@@ -68,7 +68,7 @@ fn lacks(member: &Member, name: &str, level: i16) -> Option<String> {
     if (min..=max).contains(&level) {
         return None;
     }
-    // A registration that leaves out what its release has was not written by Kafka, and tells nothing.
+    // A registration that leaves out what its release has was not written by Kafka, and shows nothing.
     let release = levels::first_release(member.range(METADATA_VERSION).1);
     let knows = release.and_then(|release| features::supported_range(name, release));
     if !member.ranges.contains_key(name) && knows.is_some() {

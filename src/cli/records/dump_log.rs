@@ -1,6 +1,6 @@
 //! `--format dump-log`: what kafka-dump-log 4.4.0 prints with `--cluster-metadata-decoder`, to the byte.
 //!
-//! Where that tool dies with a stack trace this one goes on, and says so in a line that begins with
+//! Where that tool dies with a stack trace this one continues, and says so in a line that begins with
 //! [`OURS`]; no line of Kafka's begins so.
 // Kafka: DumpLogSegments.
 
@@ -182,7 +182,7 @@ impl Form for DumpLog {
     fn file(&mut self, file: &LogFile, out: &mut String) {
         let path = file.path();
         out.add("Dumping ").add(&self.path(path)).add("\n");
-        // Kafka goes by the name alone.
+        // Kafka uses the name alone.
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         if name == "bootstrap.checkpoint" {
             return out.push_str("KRaft bootstrap snapshot\n");

@@ -11,7 +11,7 @@ use crate::record_text::transactions::Transactions;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Goes on after the records that were there, until it is time to end; tells what was found in what came.
+/// Continues after the records that were there, until it is time to end; shows what was found in what came.
 pub(super) fn go_on(
     following: &mut Following,
     selection: &Selection,

@@ -391,7 +391,7 @@ impl Line<'_, '_, '_> {
         }
     }
 
-    /// The value as it stands there.
+    /// The value as it is there.
     fn value(&self, out: &mut String, hidden: bool) {
         out.push_str(",\"value\":");
         match self.step.record.value() {
@@ -447,7 +447,7 @@ fn add_number(out: &mut String, key: &str, number: Option<i16>) {
     };
 }
 
-/// Adds bytes in base64, or what stands for them.
+/// Adds bytes in base64, or what represents them.
 fn add_bytes(out: &mut String, bytes: &[u8], hidden: bool) {
     match hidden {
         true => {

@@ -76,7 +76,7 @@ pub(super) struct Walked {
     pub(super) shown: u64,
 }
 
-/// Walks these files of a log, shows what is wanted, and tells how much that was and what was found.
+/// Walks these files of a log, shows what is wanted, and shows how much that was and what was found.
 pub(super) fn walk<'l>(
     log: &'l Log,
     files: &[&'l LogFile],
@@ -106,7 +106,7 @@ pub(super) struct Growth<'l> {
     pub(super) problems: &'l [Problem],
 }
 
-/// Goes on with a walk that came to the end of its log.
+/// Continues with a walk that came to the end of its log.
 pub(super) fn walk_on<'l>(
     growth: &Growth<'l>,
     selection: &Selection,
@@ -260,7 +260,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
             transactions: self.transactions,
             selection: self.selection,
         };
-        // Control records are few, and one thread tells them in their order.
+        // Control records are few, and one thread shows them in their order.
         let told: Vec<Told> = match some.len() <= CHUNK || batch.header().is_control() {
             true => vec![teller.tell(batch, some, self.spare.pop().unwrap_or_default())],
             false => {
@@ -304,7 +304,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         }
     }
 
-    /// The transaction that a record stands in, which is the next one before it.
+    /// The transaction that a record is in, which is the next one before it.
     fn enter(&mut self, record: &Record<'_>) -> Option<usize> {
         let next = self.transactions.get(self.next_transaction);
         if next.is_some_and(|t| t.begin == record.reference()) {

@@ -2,7 +2,7 @@
 //! command brings back.
 //!
 //! Commands are those of Kafka 4.4's tools, as lists of arguments: whoever prints them quotes them. What a
-//! tool cannot be told, a name it would take for something else among them, is a note, never a guess.
+//! tool cannot be given, a name it would take for something else among them, is a note, never a guess.
 
 mod configs;
 mod nodes;
@@ -20,7 +20,7 @@ use topics::Topics;
 /// An argument of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Arg {
-    /// Here stand the options that say how the cluster is reached.
+    /// Here are the options that say how the cluster is reached.
     Cluster,
     /// A word, raw.
     Word(String),
@@ -38,7 +38,7 @@ pub struct Command {
     pub destroys: bool,
 }
 
-/// What is done or told next.
+/// What is done or reported next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
     /// A command to run.
@@ -72,7 +72,7 @@ named! {
 /// Steps by part, each in the order in which they are to be done.
 pub type Steps = BTreeMap<Part, Vec<Step>>;
 
-/// Collects differences, and tells how to undo them.
+/// Collects differences, and shows how to undo them.
 #[derive(Debug)]
 pub struct Restore<'a> {
     before: &'a Image,

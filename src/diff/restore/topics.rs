@@ -37,7 +37,7 @@ struct Change {
     directories: u64,
 }
 
-/// A list of replicas that is longer than this is told by a file: a system takes no argument of any length.
+/// A list of replicas that is longer than this is passed in a file: a system takes no argument of any length.
 const LONGEST_ARGUMENT: usize = 100_000;
 
 impl Topics {

@@ -71,7 +71,7 @@ pub(super) fn static_config(difference: &Difference, key: &str, found: &mut Foun
 
 /// A value that holds on one side.
 struct Setting {
-    /// None when nothing tells.
+    /// None if unknown.
     value: Option<String>,
     /// Whether it is set there, and not inherited.
     own: bool,
@@ -93,7 +93,7 @@ impl Setting {
         parts.filter(|part| !part.is_empty()).collect()
     }
 
-    /// As words: what is not set here may be set in files that the log does not tell of.
+    /// As words: what is not set here may be set in files that the log does not report.
     fn words(&self) -> String {
         match (&self.value, self.own) {
             (Some(value), true) => value.clone(),
@@ -187,7 +187,7 @@ fn judge(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
     }
 }
 
-/// By the name of a broker config. Values are not told: they may hold more than they should.
+/// By the name of a broker config. Values are not reported: they may hold more than they should.
 fn security(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
     const AUTHORIZATION: [&str; 4] =
         ["allow.everyone.if.no.acl.found", "authorizer.class.name", "principal.builder.class", "super.users"];

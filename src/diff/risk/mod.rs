@@ -99,7 +99,7 @@ impl Difference {
     }
 }
 
-/// A text on one side, or what stands for none.
+/// A text on one side, or what represents none.
 fn text_or<'v>(value: &'v Option<Value>, none: &'v str) -> &'v str {
     value.as_ref().and_then(Value::as_text).unwrap_or(none)
 }

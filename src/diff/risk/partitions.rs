@@ -42,7 +42,7 @@ pub(super) fn partition(difference: &Difference, topic: Uuid, number: i32, risks
     let old = Seen::of(risks.before, before, number);
     let new = Seen::of(risks.after, after, number);
     let Some(new) = new else {
-        // That a topic is gone, or is another, is told of the topic.
+        // That a topic is gone, or is another, is reported for the topic.
         if after.is_some() {
             found.add(R::PartitionRemoved, "removed, although its topic still exists");
         }

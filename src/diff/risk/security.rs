@@ -69,7 +69,7 @@ pub(super) fn credential(difference: &Difference, mechanism: i8, user: &str, ris
                 found.add(R::ScramWeakened, format!("{after} iterations, {before} before"));
             }
             let secret = |name: &str| difference.field(name).is_some();
-            // A salt is made anew with each password that is set.
+            // A salt is made again with each password that is set.
             if secret("storedKey") || secret("serverKey") || secret("salt") {
                 found.add(R::ScramChanged, "the password was changed");
             }

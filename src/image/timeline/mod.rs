@@ -17,10 +17,10 @@ use stretch::Stretch;
 
 /// A log that can be asked for its state after each of its records, one after the other, at little cost:
 /// images on the way are kept, closely around the last moment that was asked for and ever further apart
-/// away from it, and what lies between is replayed. However one came to a moment, its image is that which
+/// away from it, and what is between is replayed. However one came to a moment, its image is that which
 /// [`Options::at`] leads to.
 ///
-/// All that may take long tells [`Progress`] how far it is and asks it whether to go on. What was read until
+/// All that may take long reports to [`Progress`] how far it is and asks it whether to continue. What was read until
 /// then is not lost.
 #[derive(Debug)]
 pub struct Timeline {
@@ -30,7 +30,7 @@ pub struct Timeline {
     stretches: Vec<Stretch>,
     reach: OnceLock<Vec<Reach>>,
     follower: Option<Follower>,
-    /// The last moment that [`advance`](Self::advance) told of.
+    /// The last moment that [`advance`](Self::advance) reported.
     told: Option<Offset>,
 }
 
@@ -42,7 +42,7 @@ pub trait Progress {
     /// So much there is to do.
     fn expect(&self, all: usize);
 
-    /// So much more is done. Whether to go on.
+    /// So much more is done. Whether to continue.
     fn go_on(&self, more: usize) -> bool;
 }
 
@@ -152,10 +152,10 @@ impl Timeline {
         self.log()?.end().map(|end| end.plus(-1))
     }
 
-    /// The offset of a moment: one that is in reach, the last one when it is later than all.
+    /// The offset of a moment: one that is available, the last one when it is later than all.
     ///
     /// # Errors
-    /// When it is earlier than all that is in reach, or in a hole of the log.
+    /// When it is earlier than all that is available, or in a hole of the log.
     pub fn resolve(&self, moment: Moment) -> Result<Offset> {
         let reach = self.reach();
         let early = || self.out_of_reach(Some(moment));
@@ -164,7 +164,7 @@ impl Timeline {
             Moment::Offset(offset) => offset.min(last),
             Moment::Time(time) => {
                 let in_log = self.log().and_then(|log| log.offset_at(moment));
-                // A snapshot stands for a moment of which the log may hold nothing any more.
+                // A snapshot represents a moment of which the log may hold nothing any more.
                 let snapshot = reach.iter().rev();
                 let mut snapshot = snapshot
                     .filter(|reach| reach.first_time.is_some_and(|first| first <= time))
@@ -248,12 +248,12 @@ impl Timeline {
         Ok(visited.map(|(state, effects)| Stop { offset, is_end: end, state, effects }))
     }
 
-    /// Whether it goes on with what a node writes.
+    /// Whether it continues with what a node writes.
     pub fn follows(&self) -> bool {
         self.follower.is_some()
     }
 
-    /// Opens the log anew, to go on with what a node writes.
+    /// Opens the log again, to continue with what a node writes.
     ///
     /// # Errors
     /// Those of [`open`](Self::open); it is then as before.

@@ -8,7 +8,7 @@ use crate::record::{Frame, NoOpRecord};
 /// How far a step goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stride {
-    /// To the next record. Those that say nothing are passed over: an active controller writes a
+    /// To the next record. Those that say nothing are skipped: an active controller writes a
     /// NoOpRecord every half a second.
     Record,
     /// To the end of the next batch that says anything: what the controller wrote at once.
@@ -37,7 +37,7 @@ impl Timeline {
             }
             _ => record(log, from, stride, forward, progress)?,
         };
-        // Where a stretch of the log begins or ends one can always stop, whatever stands there.
+        // Where a stretch of the log begins or ends one can always stop, whatever is there.
         let edge = match forward {
             true => nearest(from, true, ends),
             false => nearest(from, false, reach.iter().flat_map(|r| [r.first, r.last])),

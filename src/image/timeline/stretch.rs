@@ -20,7 +20,7 @@ pub(super) struct Stretch {
     log: Arc<Log>,
     /// The moment that it begins with: that of its snapshot, or the one before the log.
     base: Offset,
-    /// The first moment that it tells; none when nobody knows which it is.
+    /// The first moment that it shows; none when nobody knows which it is.
     first: Option<Offset>,
     /// The last one without a hole before it; none when it is that of the end of the log.
     last: Option<Offset>,
@@ -60,12 +60,12 @@ impl Stretch {
         &self.log
     }
 
-    /// Goes on with what the log has grown to.
+    /// Continues with what the log has grown to.
     pub(super) fn grow(&mut self, log: Arc<Log>) {
         self.log = log;
     }
 
-    /// Whether it tells the state at a moment.
+    /// Whether it shows the state at a moment.
     pub(super) fn holds(&self, offset: Offset) -> bool {
         self.first.is_none_or(|first| first <= offset) && self.last.is_none_or(|last| offset <= last)
     }
@@ -138,7 +138,7 @@ impl Stretch {
     }
 
     /// Keeps an image, and lets the one go that is missed least: those near to the last moment asked for
-    /// stand close together, the others ever further apart.
+    /// are close together, the others ever further apart.
     fn keep(&mut self, next: usize, paused: &Paused, asked: usize) {
         let place = self.kept.partition_point(|kept| kept.next < next);
         if self.kept.get(place).is_some_and(|kept| kept.next == next) {

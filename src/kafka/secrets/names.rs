@@ -1,4 +1,4 @@
-//! Names that tell of a secret: of keys that Kafka does not define, and inside values.
+//! Names that suggest a secret: of keys that Kafka does not define, and inside values.
 
 /// Anywhere in a name, with or without a point, hyphen or underscore between its words.
 const TELLING: [&str; 13] = [
@@ -21,7 +21,7 @@ const TELLING: [&str; 13] = [
 /// Only as a word of its own: `db.pass`, not `bypass`.
 const WORDS: [&str; 7] = ["pass", "pw", "psk", "cred", "creds", "jwk", "jwks"];
 
-/// Whether a name tells of a secret; one with a character that its bytes did not give (U+FFFD stands for
+/// Whether a name suggests a secret; one with a character that its bytes did not give (U+FFFD represents
 /// what is no UTF-8) may hide such a word.
 pub(super) fn tells(name: &str) -> bool {
     let joined: String = name.chars().filter(|c| c.is_alphanumeric()).collect();

@@ -1,4 +1,4 @@
-//! Secrets in values whose keys tell of none: passwords in addresses and options, keys in headers.
+//! Secrets in values whose keys suggest none: passwords in addresses and options, keys in headers.
 
 use super::names;
 
@@ -6,7 +6,7 @@ use super::names;
 /// of code hosts.
 const KNOWN: [&str; 6] = ["-----BEGIN ", "eyJ", "AKIA", "ASIA", "ghp_", "glpat-"];
 
-/// Whether a value holds a secret, as far as its form tells.
+/// Whether a value holds a secret, as far as its form shows.
 pub(super) fn has_secret(value: &str) -> bool {
     KNOWN.iter().any(|start| value.contains(start))
         || has_user_of_address(value)

@@ -1,4 +1,4 @@
-//! What the batches around one say of it. Each was held against KafkaRaftLog of 4.4.0.
+//! What the batches around one say of it. Each was compared with KafkaRaftLog of 4.4.0.
 
 use super::*;
 

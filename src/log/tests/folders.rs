@@ -1,4 +1,4 @@
-//! Directories as one state, what is passed over, and files that are something else.
+//! Directories as one state, what is skipped, and files that are something else.
 
 use super::*;
 

@@ -271,7 +271,7 @@ pub fn lost_fields(lost: &Lost) -> Fields {
         .with("lostBytes", lost.bytes.map(Value::Size).as_ref())
 }
 
-/// Where a record stands, and who led when it was written.
+/// Where a record is, and who led when it was written.
 pub fn origin_fields(image: &Image, at: RecordRef) -> Option<Fields> {
     let origin = image.log().origin(at)?;
     let leader = image.quorum().leader_of(origin.epoch).filter(|_| !origin.in_checkpoint);

@@ -55,7 +55,7 @@ impl Type {
         }
     }
 
-    /// Whether its values are amounts, which stand at the right of a column.
+    /// Whether its values are amounts, which are at the right of a column.
     pub fn is_amount(self) -> bool {
         matches!(self, Self::Number | Self::Real | Self::Size)
     }

@@ -1,4 +1,4 @@
-//! What the copies of one cluster are to each other, as a sentence, and what to do. What loses nothing comes first. No
+//! What the copies of one cluster relate to each other, as a sentence, and what to do. What loses nothing comes first. No
 //! voter is told to start with an empty directory while there may be no leader: it would vote for one that lacks records.
 
 mod damage;
@@ -227,7 +227,7 @@ impl<'a> Names<'a> {
         )
     }
 
-    /// Nothing stands against a start.
+    /// Nothing prevents a start.
     fn agreed(&self, count: usize) -> Answer {
         let Election { removed, observers, voters, here, needed, .. } = &self.cluster.election;
         let absent: Vec<NodeId> = voters.iter().copied().filter(|id| *needed > 0 && !here.contains(id)).collect();
@@ -268,7 +268,7 @@ impl<'a> Names<'a> {
         image.map_or_else(String::new, bootstrap_server)
     }
 
-    /// Two quorums went on alone.
+    /// Two quorums continued alone.
     fn split(&self, fork: &ForkReport) -> Answer {
         let side = |furthest: usize| {
             let history = self.cluster.histories.iter().find(|h| h.copies.iter().any(|own| own.copy == furthest));
@@ -385,7 +385,7 @@ impl<'a> Names<'a> {
         Some(Answer::new(Severity::Error, words).step(what))
     }
 
-    /// Nodes of a static quorum that were told of other voters.
+    /// Nodes of a static quorum that were configured with different voters.
     fn voter_lists(&self) -> Option<Answer> {
         let (first, others) = self.cluster.voter_lists.split_first()?;
         let told = |list: &VoterList| {

@@ -242,7 +242,7 @@ impl Comparison {
         self.copies.get(copy)?.last_offset.filter(|last| *last >= 0)
     }
 
-    /// The copy that stands for all. None where they are of several clusters, or a state depends on the copy.
+    /// The copy that represents all. None where they are of several clusters, or a state depends on the copy.
     pub(crate) fn one(&self) -> Option<usize> {
         let has_log = |cluster: &&ClusterReport| Self::members(cluster).any(|copy| self.end(copy).is_some());
         let mut with_log = self.clusters.iter().filter(has_log);

@@ -7,7 +7,7 @@ use crate::page::{Page, Row, Tone};
 use crate::text::{Thousands, Utc, counted, listed};
 use std::collections::BTreeSet;
 
-/// What several copies are to each other, behind rows on those that were not read.
+/// What several copies relate to each other, behind rows on those that were not read.
 pub(crate) fn page(comparison: &Comparison, unread: Vec<Row>) -> Page {
     let mut page = Page::default();
     let names = |cluster| Names { comparison, cluster, states: &[] };
@@ -64,7 +64,7 @@ pub(crate) fn namesakes(comparison: &Comparison) -> Vec<String> {
             copies(*older)
         ));
     }
-    // One sentence tells of all.
+    // One sentence reports all.
     let first = |relation| {
         let clusters: BTreeSet<usize> = of(relation).flat_map(|pair| [pair.older, pair.newer]).collect();
         let first = clusters.iter().filter_map(|at| {

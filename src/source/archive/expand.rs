@@ -9,14 +9,14 @@ use std::sync::{Arc, OnceLock};
 /// What a member has, and what is wrong with it; or why there is nothing.
 type Content<B = Bytes> = Result<(B, Option<Arc<str>>), Arc<str>>;
 
-/// A member as it stands in a zip, or as an old snapshot is kept of a stream.
+/// A member as it is in a zip, or as an old snapshot is kept of a stream.
 #[derive(Debug)]
 pub(super) struct Packed {
     pub(super) held: Arc<Bytes>,
     pub(super) place: zip::Packed,
     /// Bytes that it expands to.
     pub(super) size: u64,
-    /// The last of them, where they are known: a snapshot that is passed over is asked for no more.
+    /// The last of them, where they are known: a snapshot that is skipped is asked for no more.
     pub(super) end: Box<[u8]>,
     pub(super) expanded: OnceLock<Content<Arc<Bytes>>>,
 }
@@ -36,7 +36,7 @@ impl Packed {
         Self { end: end.into(), ..Self::new(held, place, plain.len() as u64) }
     }
 
-    /// Whether the content stands in the archive as it is.
+    /// Whether the content is in the archive as it is.
     pub(super) fn is_stored(&self) -> bool {
         self.place.is_stored()
     }

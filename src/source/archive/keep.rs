@@ -1,4 +1,4 @@
-//! What is kept of files that are read once: all that metadata can be told from, and nothing of a topic's data.
+//! What is kept of files that are read once: all that metadata can be read from, and nothing of a topic's data.
 
 use super::{Archive, Data, too_much};
 use crate::source::Bytes;
@@ -24,13 +24,13 @@ pub(crate) const TOPIC_DATA: &str = "it holds a topic's data";
 /// A part of a file.
 pub(super) struct Piece<'a> {
     pub(super) bytes: &'a [u8],
-    /// Where it stands in the file.
+    /// Where it is in the file.
     pub(super) at: u64,
     /// How much of the archive was read for it.
     pub(super) read: u64,
 }
 
-/// Takes the pieces of a file, and tells whether it wants more.
+/// Takes the pieces of a file, and returns whether it wants more.
 pub(super) type Taker<'a> = dyn FnMut(Piece<'_>) -> bool + 'a;
 
 /// What was read of a file.
@@ -49,7 +49,7 @@ impl Kept {
 }
 
 impl Archive {
-    /// Keeps a file of at most `size` bytes as far as it is worth it. `read` hands it over, and tells what is wrong
+    /// Keeps a file of at most `size` bytes as far as it is worth it. `read` hands it over, and shows what is wrong
     /// with it.
     pub(super) fn keep(
         &mut self,

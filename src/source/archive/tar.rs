@@ -23,7 +23,7 @@ const CUT_AT_END: &str = "it is truncated: its last blocks are missing";
 
 /// Where a tar is read from.
 pub(super) trait Stream: Read {
-    /// Passes over bytes; tells how many there were.
+    /// Passes over bytes; returns how many there were.
     fn skip(&mut self, bytes: u64) -> io::Result<u64>;
     /// The byte of the archive's file that is read next.
     fn position(&self) -> u64;
@@ -126,7 +126,7 @@ impl<S: Stream> Tar<S> {
         Fault { position: self.stream.position(), what: what.into() }
     }
 
-    /// The next member. What is wrong on the way to it is told, and passed over as far as that goes.
+    /// The next member. What is wrong on the way to it is reported, and skipped as far as that goes.
     pub(super) fn next(&mut self, tell: &mut dyn FnMut(Fault)) -> Option<Entry> {
         let found = self.find(tell);
         found.unwrap_or_else(|error| {
@@ -245,7 +245,7 @@ impl<S: Stream> Tar<S> {
     }
 
     fn entry(&mut self, header: &Header, extended: Extended, tell: &mut dyn FnMut(Fault)) -> io::Result<Option<Entry>> {
-        // A size beyond 8 GiB does not fit the field, and then stands in the attributes.
+        // A size beyond 8 GiB does not fit the field, and then is in the attributes.
         let stored = extended.size.unwrap_or(self.content);
         self.hold(stored);
         let path = extended.sparse_name.or(extended.name);
@@ -386,7 +386,7 @@ impl<S: Stream> Tar<S> {
     }
 
     /// Hands over the content of the member that was found last, as long as more is wanted. The holes of a sparse
-    /// file are left out. Tells what is wrong with it.
+    /// file are left out. Reports what is wrong with it.
     pub(super) fn content(&mut self, entry: &Entry, each: &mut Taker<'_>) -> Option<String> {
         let whole = [(0, entry.size)];
         let mut room = vec![0; PIECE.min(usize::try_from(entry.size).unwrap_or(PIECE))];
@@ -429,7 +429,7 @@ impl<S: Stream> Read for Tar<S> {
     }
 }
 
-/// Gives a sparse file its pieces when they rise, lie in it, and are all of its content.
+/// Gives a sparse file its pieces when they rise, are in it, and are all of its content.
 fn set_pieces(entry: &mut Entry, size: Option<u64>, pieces: Vec<(u64, u64)>, stored: u64) {
     let mut end = Some(0u64);
     let mut sum = 0u64;

@@ -12,7 +12,7 @@ use std::ops::Range;
 /// A member.
 #[derive(Debug)]
 pub(super) struct Entry {
-    /// Its path as it stands there.
+    /// Its path as it is there.
     pub(super) name: String,
     /// Bytes of the file.
     pub(super) size: u64,
@@ -100,7 +100,7 @@ fn packed((start, end): (u64, u64), method: CompressionMethod, crc: Option<u32>)
 
 /// Walks from member to member as long as they follow each other.
 fn in_turn(bytes: &[u8], tell: &mut dyn FnMut(Fault), each: &mut dyn FnMut(Entry) -> bool) {
-    /// So much of members whose sizes nobody tells is looked at: 256 MiB.
+    /// So much of members whose sizes are unknown is looked at: 256 MiB.
     const LOOKED_AT: u64 = 256 << 20;
     let (mut at, mut left) = (0, LOOKED_AT);
     while let Some((entry, next)) = local(bytes, at, &mut left) {
@@ -122,10 +122,10 @@ fn in_turn(bytes: &[u8], tell: &mut dyn FnMut(Fault), each: &mut dyn FnMut(Entry
 /// A member by the header before it, and where the next one is when that is known. `left`: how many
 /// bytes may still be expanded to find out.
 fn local(bytes: &[u8], at: usize, left: &mut u64) -> Option<(Entry, Option<usize>)> {
-    /// The name and extra fields stand behind these bytes.
+    /// The name and extra fields come after these bytes.
     const HEADER: usize = 30;
     const ENCRYPTED: u16 = 1;
-    /// Sizes and sum stand behind the content.
+    /// Sizes and sum come after the content.
     const TRAILED: u16 = 8;
     let mut c = Cursor::at(bytes, at);
     if c.take(4) != Ok(b"PK\x03\x04") {
@@ -179,7 +179,7 @@ fn local(bytes: &[u8], at: usize, left: &mut u64) -> Option<(Entry, Option<usize
     Some((Entry { name, size, data }, next))
 }
 
-/// How many deflated bytes stand at the beginning, what they expand to, and whether they end.
+/// How many deflated bytes are at the beginning, what they expand to, and whether they end.
 fn deflated(bytes: &[u8], left: &mut u64) -> (usize, u64, bool) {
     let mut decoder = DeflateDecoder::new(bytes);
     let mut out = [0; 16 << 10];
@@ -205,7 +205,7 @@ fn trailer(bytes: &[u8]) -> (u32, usize) {
     let sum = bytes.get(if marked { 4..8 } else { 0..4 });
     let sum = sum.and_then(|b| b.try_into().ok()).map_or(0, u32::from_le_bytes);
     let size = if marked { 16 } else { 12 };
-    // Sizes of 64 bits where the next header only then stands in its place.
+    // Sizes of 64 bits where the next header only then is in its place.
     let fits = |size: usize| bytes.get(size..).is_none_or(|rest| rest.starts_with(b"PK"));
     let size = if fits(size) { size } else { size.saturating_add(8) };
     (sum, size)
@@ -223,7 +223,7 @@ impl Packed {
         (packed, Self { range, deflated: true, crc: Some(crc.sum()) })
     }
 
-    /// Whether the content stands in the archive as it is.
+    /// Whether the content is in the archive as it is.
     pub(super) fn is_stored(&self) -> bool {
         !self.deflated
     }

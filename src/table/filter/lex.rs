@@ -69,7 +69,7 @@ fn word(rest: &str, length: usize) -> TokenKind {
 }
 
 /// A quoted value and its length with the quotes. In double quotes `\"`, `\\`, `\n`, `\r` and `\t`
-/// stand for characters, and any other backslash for itself, as regular expressions want; in single
+/// represent characters, and any other backslash is literal, as regular expressions want; in single
 /// quotes all is as it is.
 fn quoted(rest: &str, quote: char) -> Option<(TokenKind, usize)> {
     let mut value = String::new();

@@ -556,7 +556,7 @@ impl Operand {
     }
 }
 
-/// Whether a word stands for null: also as cells and details write it, where it can be no text.
+/// Whether a word represents null: also as cells and details write it, where it can be no text.
 fn is_null(word: &str, kind: Type) -> bool {
     let is_text = kind == Type::Text;
     word.eq_ignore_ascii_case("null") || !is_text && (word.eq_ignore_ascii_case("none") || word == "-")

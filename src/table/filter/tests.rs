@@ -171,7 +171,7 @@ fn mistakes_are_pointed_at() {
     assert_eq!(marks, "            ^^^^^^");
 }
 
-/// The marks stand below the mistake also when what stands before it is wide or written out.
+/// The marks are below the mistake also when what comes before it is wide or written out.
 #[test]
 fn marks_are_placed_by_width() {
     let error = Filter::parse("topic = '日本\u{1b}' and x = 1", Kind::Partition).unwrap_err();

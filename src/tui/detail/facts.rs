@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn values_stand_in_one_column_and_fold_below_themselves() {
+    fn values_are_in_one_column_and_fold_below_themselves() {
         let facts = Fields::new()
             .with("id", 1)
             .with("rack", "a rack of a long name")

@@ -17,7 +17,7 @@ use crate::tree::{Node, Tree};
 use bytes::Bytes;
 use history::Changes;
 
-/// What the pane tells.
+/// What the pane shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Page {
     #[default]

@@ -97,14 +97,14 @@ fn press(model: &mut Model, key: Key) -> Option<Effect> {
     model.update(action)
 }
 
-/// Presses keys: characters as they stand, others by name in angle brackets.
+/// Presses keys: characters as they are, others by name in angle brackets.
 fn keys(model: &mut Model, text: &str) {
     for key in keys_of(text) {
         press(model, key);
     }
 }
 
-/// The path of the selected object, the row it stands on, the top row.
+/// The path of the selected object, the row it is on, the top row.
 fn place(model: &Model) -> (&str, usize, usize) {
     match &model.content {
         Content::Ready(b) => {
@@ -135,7 +135,7 @@ fn screen(model: &Model) -> Terminal<TestBackend> {
     terminal
 }
 
-/// What stands between the tabs and the last lines: a snapshot of it changes with the view alone.
+/// What is between the tabs and the last lines: a snapshot of it changes with the view alone.
 fn panes(model: &Model) -> String {
     let layout = model.layout().unwrap();
     let terminal = screen(model);
@@ -207,7 +207,7 @@ fn screens() {
         keys(&mut model, text);
         insta::assert_snapshot!(name, panes(&model));
     }
-    // What stands around the views, once.
+    // What is around the views, once.
     let mut model = opened(DYNAMIC, (80, 24));
     keys(&mut model, "2");
     insta::assert_snapshot!("whole_80x24", screen(&model).backend());

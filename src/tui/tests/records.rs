@@ -58,7 +58,7 @@ fn records_are_walked_filtered_and_jumped_to() {
         keys(&mut model, text);
         assert_eq!(place(&model).0, chosen, "after {text}");
     }
-    // What led to the record stands before it.
+    // What led to the record comes before it.
     let (_, cursor, top) = place(&model);
     assert_eq!(cursor - top, 5);
     keys(&mut model, "$");
@@ -123,7 +123,7 @@ fn bytes_and_history_lead_to_the_record_in_the_log() {
 
 #[test]
 fn secrets_are_masked_in_bytes_too() {
-    // The salt of the credential, as it stands in the file.
+    // The salt of the credential, as it is in the file.
     for (secrets, shown) in [(Secrets::Masked, false), (Secrets::Revealed, true)] {
         let mut model = Model::new(Reading::default(), given(secrets), (200, 60));
         let loaded = sample("sample-snapshots/every-record");

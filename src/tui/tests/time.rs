@@ -22,7 +22,7 @@ fn keys_lead_to_other_moments() {
     for (text, expected, message) in [
         ("", 235, None),
         ("J", 235, Some("this is the end of the log")),
-        // What says nothing is passed over.
+        // What says nothing is skipped.
         ("K", 234, None),
         ("K", 232, None),
         (":@100<Enter>", 100, None),
@@ -69,9 +69,9 @@ fn a_key_leads_to_the_last_healthy_moment() {
     assert!(judged.verdict().is_some_and(|(worst, _)| worst < Some(crate::problem::Severity::Error)));
 }
 
-/// What every record of the log did, as the time bar tells it.
+/// What every record of the log did, as the time bar shows it.
 #[test]
-fn each_change_is_told_in_words() {
+fn each_change_is_shown_in_words() {
     let mut model = opened(DYNAMIC, (80, 24));
     keys(&mut model, ":start<Enter>");
     let mut lines = String::new();

@@ -179,9 +179,9 @@ fn a_directory_is_kept_where_it_was_left() {
     }
 }
 
-/// A filter that was a test is not taken for the name of a topic.
+/// A filter that was a test is not treated as the name of a topic.
 #[test]
-fn what_a_filter_did_not_find_is_told_by_its_kind() {
+fn what_a_filter_did_not_find_gets_a_hint() {
     let mut model = opened(DYNAMIC, (120, 40));
     for (text, hint) in [
         (":partitions<Enter>/leader = 99", "0 found"),
@@ -198,9 +198,9 @@ fn what_a_filter_did_not_find_is_told_by_its_kind() {
     }
 }
 
-/// Lines that no node stands after have a detail too.
+/// Lines without a node have a detail too.
 #[test]
-fn configs_that_nobody_set_are_told_of() {
+fn configs_that_nobody_set_are_explained() {
     let mut model = opened(DYNAMIC, (120, 40));
     keys(&mut model, "2/orders<Enter>c/retention.ms<Enter>d");
     let text = format!("{:?}", super::screen(&model).backend());

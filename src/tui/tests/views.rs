@@ -5,7 +5,7 @@ use crate::tree::Secrets;
 use crate::tui::model::{Action, Model, Reading};
 use crate::tui::world::Given;
 
-/// The command line that `$` tells is what `list` takes.
+/// The command line that `$` shows is what `list` takes.
 #[test]
 fn tables_are_filtered_sorted_counted_and_drilled_into() {
     let mut model = opened(DYNAMIC, (80, 24));

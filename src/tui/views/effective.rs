@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn files_of_brokers_tell_what_is_not_dynamic() {
+    fn files_of_brokers_show_what_is_not_dynamic() {
         let broker = configs("static-configs", &Effective::Broker(1));
         holds(&broker, "node.id", "1", "file");
         holds(&broker, "log.roll.hours", "168", "default");

@@ -11,7 +11,7 @@ pub(super) struct Row {
     pub(super) depth: u16,
     /// Its name, raw.
     pub(super) name: String,
-    /// What it stands for.
+    /// What it represents.
     pub(super) node: Node,
     /// Whether it has children rather than a value.
     pub(super) directory: bool,
@@ -70,7 +70,7 @@ pub(super) struct Rows {
 }
 
 impl Rows {
-    /// The rows of the root and of these directories, where they are in reach of it.
+    /// The rows of the root and of these directories, where they are reachable from it.
     pub(super) fn new(tree: &Tree<'_>, open: &HashSet<Node>) -> Self {
         let mut rows =
             vec![Row { depth: 0, name: "/".to_owned(), node: Node::Root, directory: true, open: true, whole: false }];
