@@ -6,7 +6,7 @@ fn main() {
     println!("cargo::rerun-if-changed=build.rs");
     let git = |args: &[&str]| {
         let output = Command::new("git").args(args).output().ok().filter(|output| output.status.success())?;
-        String::from_utf8(output.stdout).ok().map(|text| text.trim().to_owned())
+        String::from_utf8(output.stdout).ok().map(|text| text.trim_end().to_owned())
     };
     // Other builds would begin again after each commit.
     let is_release = std::env::var("PROFILE").is_ok_and(|profile| profile == "release");

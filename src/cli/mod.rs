@@ -96,7 +96,7 @@ const LONG_VERSION: &str = concat!(
     env!("CARGO_PKG_VERSION"),
     env!("KRAFTLENS_COMMIT"),
     "\nreads metadata of Apache Kafka 3.3 to 4.5 (metadata.version 3.3-IV3 to 4.5-IV1)",
-    "\nDrafts, whose final form may differ: RegisterBrokerRecord version 5 (static configs), and of Kafka 4.5",
+    "\ndrafts that may still change: RegisterBrokerRecord version 5 (static configs),",
     "\nMirrorTopicStateChangeRecord and metadata.version 4.5-IV1",
 );
 

@@ -71,6 +71,7 @@ impl Here {
         let time = batch.map_or(provenance.time, |batch| batch.header().max_timestamp);
         let changes = &stop.effects.changes;
         let listed = steps(&stop.state, changes, LISTED);
+        let is_all_listed = listed.len() < LISTED && changes.len() == stop.effects.all;
         let mut records = batch.into_iter().flat_map(|batch| batch.records());
         // Name the record whose change is shown.
         let record = listed.first().and_then(ChangedObject::record).or_else(|| {
@@ -82,7 +83,7 @@ impl Here {
             is_end: stop.is_end,
             time: Some(time).filter(|time| time.0 >= 0),
             leader: leader.map(|leader| leader.leader),
-            all: stop.effects.all.max(listed.len()),
+            all: if is_all_listed { listed.len() } else { stop.effects.all.max(listed.len()) },
             listed: Arc::new(listed),
             record: record.and_then(|record| schema_name(log, record)),
             is_pending: stop.state.open_transaction().is_some(),

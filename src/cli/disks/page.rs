@@ -90,7 +90,7 @@ fn identities(dirs: &[DirReport]) -> Vec<Vec<String>> {
 
 fn words(class: Class) -> &'static str {
     match class {
-        Class::Right => "right",
+        Class::Right => "as expected",
         Class::WrongDirectory => "in another log directory",
         Class::Duplicate => "there twice",
         Class::Misnamed => "misnamed",
