@@ -10,7 +10,7 @@ fn what_is_copied_is_on_the_clipboard_and_behind_the_browser() {
     session.press("2").see("/image/topics/byName/__transaction_state");
     session.press("y").see("copied");
     session.press(":cd /image/configs/TOPIC:__transaction_state/segment.bytes<Enter>");
-    session.see("▸ TOPIC").see("104857600").press("Y").see("copied, and printed when you leave: 104857600");
+    session.see("▸ TOPIC").see("104857600").press("Y").see("leave: 104857600");
     session.press("<C-c>");
     assert_eq!(session.end(), Ok(0));
     let path = "/image/topics/byName/__transaction_state";

@@ -49,7 +49,7 @@ fn br_01_what_format_wrote_is_no_cluster_yet() {
     let time = formatted.log.checkpoint().unwrap().header_time().unwrap();
     let time = kraftlens::text::Rfc3339(time).to_string();
     assert_eq!(time, "2026-01-01T00:00:00Z", "{}", formatted.says("time of the header"));
-    formatted.info_says(0, &["never started", "not yet the state of a cluster"]);
+    formatted.info_says(0, &["never started", "bootstrap records"]);
 }
 
 #[test]

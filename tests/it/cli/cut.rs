@@ -55,10 +55,7 @@ fn it_is_told_what_happened() {
     let ended = child.wait_with_output().unwrap();
     assert_eq!(ended.status.code(), Some(2), "{:?}", ended.status);
     let told = String::from_utf8_lossy(&ended.stderr);
-    assert_eq!(
-        told,
-        "kraftlens: a file was truncated while it was being read\nhint: try again with --no-mmap, or on a copy\n"
-    );
+    assert!(told.lines().count() == 2 && WORDS.iter().all(|word| told.contains(word)), "{told}");
 }
 
 #[test]

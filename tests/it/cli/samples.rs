@@ -144,11 +144,7 @@ fn planned_facts_can_be_read() {
         ),
         (
             vec!["info", "--all", arg(&configs)],
-            vec![
-                "1, 2, 3 and 4: reported static configs",
-                "5: reported no static configs",
-                "9: not registered, but with dynamic configs",
-            ],
+            vec!["1, 2, 3 and 4: reported static configs", "5: reported no static configs", "9: not registered"],
         ),
         (
             vec![

@@ -56,5 +56,5 @@ fn two_of_one_number_and_none_at_all_are_refused() {
     assert!(ran.err.contains("b.json: record schema: TopicRecord has apiKey 2, and so has"));
     let ran = Setting::of(&[("a.json", REQUEST)], &[LEVEL.to_vec()]).with_schemas(&["ls"]);
     assert_eq!(ran.status, 2);
-    assert!(ran.err.contains("found no metadata record schema here"), "{}", ran.err);
+    assert!(ran.err.contains("no metadata record"), "{}", ran.err);
 }

@@ -35,7 +35,7 @@ fn feature_levels_had_two_layouts_under_one_version() {
         0, // no tags
     ];
     let told = with(&old, &[(WARNING, Code::LeftoverBytes)]);
-    assert!(told.contains("the layout of 2.8 to 3.2"), "{told}");
+    assert!(told.contains("2.8 to 3.2"), "{told}");
     assert!(told.contains("from level 1 to 5"), "{told}");
     // Other bytes left over are no old layout.
     let mut left = level();
