@@ -43,13 +43,18 @@ fn kafka_prints_the_same_of_every_value() {
         let (_, text) = rest.split_once("payload: ").unwrap();
         let end = ["\n| offset: ", "\nbaseOffset: "].iter().filter_map(|next| text.find(next)).min();
         let kafkas = text[..end.unwrap_or(text.len())].trim_end_matches('\n');
-        let ours = match decode_as_kafka(Schemas::builtin(), value) {
+        let print = |value: &[u8]| match decode_as_kafka(Schemas::builtin(), value) {
             Ok(record) => record_json(&record),
             Err(refusal) => format!("Error at {offset}, skipping. {refusal}"),
         };
+        let ours = print(value);
+        // Damage may produce tag 9 of a PartitionChangeRecord, which is just another unknown tag for 4.4.0.
+        let is_new_tag =
+            |at: usize| value[at] == 9 && print(&[&value[..at], &[99], &value[at + 1..]].concat()) == kafkas;
+        let is_same = ours == kafkas || value.starts_with(&[1, 5]) && (0..value.len()).any(is_new_tag);
         refused += usize::from(kafkas.starts_with("Error at "));
         // Its number may be written in more bytes than it needs.
-        if ours != kafkas && !kafkas.contains("Unknown metadata id 30") {
+        if !is_same && !kafkas.contains("Unknown metadata id 30") {
             failed.push(format!("{value:02x?}\n  kafka: {kafkas}\n  ours:  {ours}"));
         }
         rest = text;
