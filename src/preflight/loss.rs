@@ -1,4 +1,4 @@
-//! What lowering a feature takes away.
+//! What raising a feature brings, and what lowering it takes away.
 
 use super::cluster::Cluster;
 use super::request::Request;
@@ -134,4 +134,19 @@ impl Loss {
         let blocker = levels.find(|l| l.level <= from && l.changes_metadata)?;
         Some(LevelText(blocker.level))
     }
+}
+
+/// What a request adds: new kinds of metadata, and the levels of other features.
+pub fn gains(cluster: &Cluster, request: &Request) -> Vec<&'static str> {
+    let of_metadata =
+        levels::LEVELS.iter().filter(|row| row.changes_metadata).map(|row| (METADATA_VERSION, row.level, row.gates));
+    let is_reached = |feature: &str, level| {
+        cluster.level(feature) < level
+            && request.changes.iter().any(|change| *change.feature == *feature && change.level >= level)
+    };
+    of_metadata
+        .chain(BROUGHT.iter().copied())
+        .filter(|(feature, level, _)| is_reached(feature, *level))
+        .map(|(.., what)| what)
+        .collect()
 }

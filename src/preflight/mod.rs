@@ -21,7 +21,7 @@ mod tests;
 pub use cluster::{Cluster, Given, Leader, LeaderSource, Local, Member, RangeSource, Ranges};
 pub use cluster::{StaticVoters, VoterSource};
 pub use decide::{Condition, KRAFT_UPGRADES, Reading, Refusal, Verdict, Who, decide};
-pub use loss::{Loss, losses};
+pub use loss::{Loss, gains, losses};
 pub use remark::{Remark, remarks};
 pub use remedy::{Action, Remedy, remedy};
 pub use request::{Change, Kind, RELEASE_VERSION, Request};

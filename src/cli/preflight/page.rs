@@ -3,11 +3,11 @@
 use super::steps::{Step, nodes};
 use super::words::Words;
 use crate::ids::Timestamp;
-use crate::kafka::levels::METADATA_VERSION;
+use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
 use crate::page::{Page, Row, Tone};
 use crate::preflight::{
     Action, Answer, Condition, KRAFT_UPGRADES, Member, Preflight, RangeSource, Reading, Refusal, Verdict, VoterSource,
-    Who,
+    Who, gains,
 };
 use crate::text::{Rfc3339, Thousands, listed};
 use crate::tree::level_name;
@@ -68,6 +68,9 @@ impl Screen<'_> {
             }
         }
         rows.extend(self.steps(answer, others.first()));
+        if self.accepted == Some(true) {
+            rows.extend(self.effects());
+        }
         rows.extend(self.notes(answer));
         if !rows.is_empty() {
             page.gap();
@@ -354,6 +357,18 @@ impl Screen<'_> {
         let vital = self.preflight.remarks.iter().filter(|remark| remark.is_vital());
         rows.extend(vital.map(|remark| Row::new("note", &remark.words).toned(Tone::Notice)));
         rows
+    }
+
+    /// What an accepted request brings, and whether it can be undone.
+    fn effects(&self) -> impl Iterator<Item = Row> {
+        let Preflight { cluster, request, .. } = self.preflight;
+        let from = cluster.level(METADATA_VERSION);
+        let raised = request.changes.iter().find(|change| *change.feature == *METADATA_VERSION && change.level > from);
+        let blocker = raised.and_then(|change| downgrade_blocker(change.level, from));
+        let is_final = blocker
+            .map(|level| Row::new("no way back", format!("Kafka cannot downgrade below {} afterwards", level.name)));
+        let gains = Some(gains(cluster, request)).filter(|all| !all.is_empty());
+        gains.map(|all| Row::new("brings", all.join(", "))).into_iter().chain(is_final)
     }
 
     /// Everything else.
