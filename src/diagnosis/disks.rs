@@ -9,6 +9,7 @@ use crate::log::{Base, FileKind, Log};
 use crate::log_dirs::{Disks, Found, Known, LogDir, TopicId, log_dirs, missing, survey};
 use crate::problem::{Code, Problem, Problems, Severity};
 use crate::source::EntryKind;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -155,11 +156,19 @@ None => problem
     let are_all_here = !registered.is_empty() && registered.iter().all(is_here);
     let should_be_here = |id: Uuid| match dirs.iter().find(|dir| dir.id() == Some(id)) {
         Some(dir) => !dir.folders.is_empty(),
-        None => !is_bare && are_all_here,
+        None => are_all_here,
     };
     for node in &disks.nodes {
-        let replicas = node.missing.iter().filter(|replica| should_be_here(replica.directory));
-        node.id.into_iter().for_each(|id| missing(id, replicas.clone(), &mut found));
+        let Some(id) = node.id.filter(|_| !is_bare && !node.missing.is_empty()) else { continue };
+        let listed = listed_partitions(state.image().log(), dirs);
+        let (lost, elsewhere): (Vec<_>, Vec<_>) = node.missing.iter().partition(|replica| {
+            should_be_here(replica.directory) || listed.contains(&format!("{} {}", replica.topic, replica.partition))
+        });
+        missing(id, lost, &mut found);
+        if !elsewhere.is_empty() {
+            let words = format!("some replicas of broker {id} are not here; it may have more log directories");
+            found.push(Problem::new(Code::AbsentDirectory, Place::default(), words).severity(Severity::Info));
+        }
     }
     found.edit(|problem| {
         let is_elsewhere = matches!(problem.code, Code::AbsentDirectory | Code::UnregisteredDirectory)
@@ -212,4 +221,18 @@ fn older_snapshots(log: &Log) -> impl Iterator<Item = Problem> {
                 .step("check the disk for errors; the state is not affected"),
         )
     })
+}
+
+/// The partitions that the broker last had in these directories, as `TOPIC NUMBER`. Before 3.7 the metadata does not say.
+fn listed_partitions(log: &Log, dirs: &[LogDir]) -> BTreeSet<String> {
+    let mut listed = BTreeSet::new();
+    for dir in dirs {
+        let Ok((bytes, _)) = log.storage().head(&dir.path.join("replication-offset-checkpoint"), 1 << 20) else {
+            continue;
+        };
+        listed.extend(
+            String::from_utf8_lossy(&bytes).lines().filter_map(|line| Some(line.rsplit_once(' ')?.0.to_owned())),
+        );
+    }
+    listed
 }

@@ -142,7 +142,7 @@ fn caveat(audit: &Audit) -> Option<String> {
     } else if offline > 0 {
         format!("{} waiting for a broker.", counted(Thousands(offline), "partition was", "partitions were"))
     } else if has(Code::AbsentDirectory) {
-        "Not all log directories of this broker are here.".to_owned()
+        "Part of this broker's data is not here, and was not checked.".to_owned()
     } else {
         return None;
     })

@@ -267,7 +267,15 @@ fn nameless(storage: &Files, folder: &Path) -> Problems {
         let mut beside = storage.list(&above).unwrap_or_default().into_iter().filter(|path| path != folder);
         // Another copy of the metadata is none.
         beside.any(|folder| {
-            storage.is_file(&folder.join("partition.metadata")) && !storage.is_file(&folder.join("quorum-state"))
+            let name = folder.file_name().unwrap_or_default().to_string_lossy();
+            let is_named = name.rsplit_once('-').is_some_and(|(_, number)| number.parse::<u32>().is_ok());
+            let has_data = || {
+                is_named
+                    && storage.is_file(&folder.join("00000000000000000000.log"))
+                    && !super::search::holds_metadata(storage, &folder)
+            };
+            (storage.is_file(&folder.join("partition.metadata")) || has_data())
+                && !storage.is_file(&folder.join("quorum-state"))
         })
     };
     let beside = whole.copied().or_else(|| replica().then_some("partitions of topics"));

@@ -206,3 +206,28 @@ fn a_snapshot_must_not_lose_an_acl() {
     assert!(kraftlens::verify::lost_object(&state(&cluster()), &without).is_some());
     assert_eq!(kraftlens::verify::lost_object(&without, &without), None);
 }
+
+/// Before 3.7 only the broker's own files show that a replica was on this disk.
+#[test]
+fn a_replica_is_missed_where_the_broker_last_had_it() {
+    let without = |listed: &'static str| {
+        changed(&samples().join("kafka-3.3.2-static/broker-1"), |node| {
+            let replica =
+                ["d1", "d2"].map(|disk| node.join(disk).join("orders-0")).into_iter().find(|dir| dir.is_dir()).unwrap();
+            fs::remove_dir_all(&replica).unwrap();
+            fs::write(replica.with_file_name("replication-offset-checkpoint"), listed).unwrap();
+        })
+    };
+    assert_eq!(codes(&without("0\n1\norders 0 5\n")), ["missing-replica"]);
+    let unknown = without("0\n0\n");
+    assert!(unknown.problems.is_empty() && unknown.caveat.is_some());
+}
+
+/// NB-08: SCRAM users come with level 11.
+#[test]
+fn an_upgrade_says_what_it_brings() {
+    let brings_scram = |name| {
+        kraftlens(["preflight", arg(&case("NB-08-scram-below-its-level").join(name)), "3.7"]).out.contains("SCRAM")
+    };
+    assert!(brings_scram("too-old") && !brings_scram("old-enough"));
+}

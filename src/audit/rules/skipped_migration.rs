@@ -38,6 +38,7 @@ impl Watcher for First {
             && ZkMigrationState(state) == ZkMigrationState::POST_MIGRATION
         {
             let what = format!("finished {}, without the earlier steps", context.at(at));
+            hits.headline("the migration from ZooKeeper skipped some of its steps".to_owned());
             hits.add(&Id::ZkMigration, at, what);
             let fix = "keep ZooKeeper until you have compared its topics with those here: this cluster lacks what was not \
                        copied";
@@ -47,6 +48,7 @@ impl Watcher for First {
             && copied_nothing(context)
         {
             let what = format!("MIGRATION {}, but no topic, config or broker was copied", context.since(at));
+            hits.headline("the migration from ZooKeeper skipped some of its steps".to_owned());
             hits.add(&Id::ZkMigration, at, what);
         }
     }
