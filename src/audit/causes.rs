@@ -10,6 +10,7 @@ type Holds = fn(&Context<'_>, &Problem, &Problem) -> bool;
 /// Effect, cause, and the label under which the cause counts its partitions.
 const LINKS: &[(&str, &str, Option<&str>, Holds)] = &[
     ("failed-elections", "server-properties", None, |_, _, _| true),
+    ("unavailable-partition", "broker-down", Some("led by it"), is_led_by_starting),
     ("unavailable-partition", "unregistered-broker", Some("led by it"), is_led_by_nobody),
     ("under-replicated-partition", "recovering-partition", Some("out of sync"), has_all_of),
     ("under-replicated-partition", "lost-directory", Some("out of sync"), has_all_of),
@@ -99,4 +100,12 @@ pub(super) fn lacks_broker(all: &mut [Problem], snapshot: &Problem) {
     for problem in all.iter_mut().filter(|problem| problem.code.as_str() == "unregistered-broker") {
         follows(problem, snapshot.place.clone(), snapshot.summary.clone());
     }
+}
+
+/// Whether all of these partitions are led by brokers that have just registered again, as Kafka 3.x allows.
+fn is_led_by_starting(context: &Context<'_>, effect: &Problem, _: &Problem) -> bool {
+    let brokers = context.image().cluster().brokers().values();
+    let starting = brokers.filter(|broker| broker.fenced && super::rules::is_starting(context, broker));
+    let led = starting.filter_map(|broker| context.placements.get(&broker.id)).map(|placed| placed.leads);
+    effect.evidence.as_ref().map(|found| found.count) == Some(led.fold(0, u64::saturating_add))
 }

@@ -224,7 +224,8 @@ impl<'a> Context<'a> {
             let brokers = self.image().cluster().brokers().values();
             brokers.filter(|b| !b.fenced && self.is_recent(b.fenced_by)).map(|b| (b.id, b.fenced_by)).collect()
         });
-        just_up.get(&broker).is_some_and(|up| *up > record)
+        let offset = |record| self.log().origin(record).map(|origin| origin.offset);
+        just_up.get(&broker).is_some_and(|up| offset(*up) > offset(record))
     }
 
     pub(super) fn hits(&self, rule: &'static Rule) -> Violations<'a> {

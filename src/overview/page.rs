@@ -260,12 +260,14 @@ impl<'a> Cluster<'a> {
         let at_odds = self.at_odds();
         let problems = if at_odds.is_some() { &[] } else { self.chief.diagnosis.problems.as_slice() };
         if let Some(second) = problems.get(1) {
-            let more = match problems.len().saturating_sub(2) {
-                0 => String::new(),
-                more => format!("; and {}", counted(Thousands(more as u64), "more problem", "more problems")),
+            let label = match problems.len().saturating_sub(1) {
+                1 => "also".to_owned(),
+                more => format!("{more} more problems"),
             };
+            let named: Vec<String> =
+                problems.iter().skip(1).take(2).map(|cause| sentence(&cause.problem.summary)).collect();
             let second = &second.problem;
-            let row = Row::new("also", capital(&second.summary) + &more).toned(Tone::of(second.severity));
+            let row = Row::new(label, named.join(" ")).toned(Tone::of(second.severity));
             rows.push(row.leading_to("/problems"));
         }
         let parted = self.copies.iter().filter_map(|copy| match copy {

@@ -87,7 +87,8 @@ pub(super) fn against_log(file: &LogFile, log: &Log, problems: &mut Problems) {
     }
     let boundary = batch.header().last_offset().plus(1) == end;
     let time = batch.header().max_timestamp;
-    if let Some(header) = file.header_time().filter(|header| *header != time && boundary) {
+    // A leader of Kafka 3.5 writes a slightly later time than its batch has.
+    if let Some(header) = file.header_time().filter(|header| header.0.abs_diff(time.0) > 60_000 && boundary) {
         let words = format!(
             "the snapshot says that its last record was appended at {}, but the log says {}",
             words(header),

@@ -108,10 +108,12 @@ fn no_step_needs_a_leader_where_there_is_none() {
 fn restarts_of_a_healthy_cluster_raise_no_alarm() {
     let mut parameters = Parameters::default();
     parameters.given.earlier = true;
-    for node in ["restarts/kafka-4.4.0/k3", "restarts/kafka-3.7.2/k3"] {
-        let log = open(&case(node));
+    for node in ["restarts/kafka-4.4.0/k3", "restarts/kafka-3.7.2/k3", "restarts/kafka-3.5.2/k3"] {
+        let log = open(&case(node)).again(None, Base::Earliest).unwrap();
         // An idle batch has 72 bytes.
-        for batch in log.batches().filter(|batch| !batch.in_checkpoint() && batch.bytes().len() > 72) {
+        for batch in log.batches().filter(|batch| {
+            !batch.in_checkpoint() && batch.header().base_offset >= log.apply_from() && batch.bytes().len() > 72
+        }) {
             let at = batch.header().last_offset();
             let then = Arc::new(log.again(Some(at), Base::Newest).unwrap());
             assert_eq!(codes(&diagnose(&then, &parameters)), [""; 0], "{node} at {at}");

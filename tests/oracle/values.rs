@@ -49,8 +49,11 @@ fn kafka_prints_the_same_of_every_value() {
         };
         let ours = print(value);
         // Damage may produce tag 9 of a PartitionChangeRecord, which is just another unknown tag for 4.4.0.
-        let is_new_tag =
-            |at: usize| value[at] == 9 && print(&[&value[..at], &[99], &value[at + 1..]].concat()) == kafkas;
+        let is_new_tag = |from: usize| {
+            let mut renamed = value.clone();
+            renamed[from..].iter_mut().filter(|byte| **byte == 9).for_each(|byte| *byte = 99);
+            print(&renamed) == kafkas
+        };
         let is_same = ours == kafkas || value.starts_with(&[1, 5]) && (0..value.len()).any(is_new_tag);
         refused += usize::from(kafkas.starts_with("Error at "));
         // Its number may be written in more bytes than it needs.

@@ -108,7 +108,7 @@ fn steps(context: &Context<'_>, ids: &[i32], offline: Option<(&Topic, i32)>, hit
 }
 
 /// Whether it registered lately and was not unfenced yet.
-pub(super) fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
+pub(in crate::audit) fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
     let origin = |at| context.log().origin(at);
     let Some(registered) = origin(broker.registration) else {
         return false;
@@ -129,7 +129,15 @@ fn is_restarting(context: &Context<'_>, broker: &Broker) -> bool {
             && time(controller.registration).saturating_sub(time(broker.registration)) > SESSION
     });
     let mut up = cluster.brokers().values().filter(|other| !other.fenced).peekable();
-    let all_restarted = up.peek().is_some() && up.all(|other| context.came_up_after(other.id, broker.fenced_by));
+    // After a cold start its old session may expire when the others are already back.
+    let epoch = |broker: &Broker| context.log().origin(broker.registration).map(|origin| origin.epoch);
+    let all_restarted = up.peek().is_some()
+        && up.all(|other| {
+            context.came_up_after(
+                other.id,
+                if epoch(other) > epoch(broker) { broker.registration } else { broker.fenced_by },
+            )
+        });
     context.age(broker.fenced_by) < SEEN && (broker.in_controlled_shutdown || is_back || all_restarted)
 }
 

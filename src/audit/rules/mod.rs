@@ -97,6 +97,7 @@ mod voter_kraft_version;
 mod weak_scram;
 mod wide_acl;
 
+pub(super) use broker_down::is_starting;
 pub(super) use client_push_policy::is_of_push;
 
 /// What is said of partitions that can never have enough replicas in sync.

@@ -51,12 +51,14 @@ const WARNING: Severity = Severity::Warning;
 
 #[test]
 fn a_checkpoint_is_held_against_its_name_and_the_log() {
-    let (right, late) = (TIME, Timestamp(TIME.0 + 1));
+    let (right, late) = (TIME, Timestamp(TIME.0 + 60_001));
     for (file, bytes, expected) in [
         (name(4, 1), written(1, right, &state()), &[][..]),
         // It may be older than the log, and its time is then not to be had.
         (name(2, 1), written(1, right, &[level()]), &[]),
         (name(4, 1), written(2, right, &state()), &[(ERROR, Code::SnapshotMismatch)]),
+        // Seen on a real leader of 3.5.2.
+        (name(4, 1), written(1, Timestamp(TIME.0 + 41), &state()), &[]),
         (name(4, 1), written(1, late, &state()), &[(WARNING, Code::SnapshotMismatch)]),
         // The log has epoch 1 at offset 3.
         (name(4, 0), written(0, right, &state()), &[(ERROR, Code::SnapshotMismatch)]),
