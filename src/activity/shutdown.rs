@@ -292,7 +292,7 @@ fn events(batch: &Batch<'_>, no_ops: &mut bool, elections: bool) -> Vec<(Offset,
     if batch.header().is_control() {
         return events;
     }
-    for record in batch.records().map_while(Result::ok) {
+    for record in batch.records().map_while(Result::ok).take_while(|record| batch.log().reaches(record.offset())) {
         let Ok(frame) = Frame::parse(record.value().unwrap_or_default()) else { continue };
         *no_ops |= frame.api_key == NoOpRecord::API_KEY;
         let is_wanted = elections && frame.api_key == PartitionChangeRecord::API_KEY;

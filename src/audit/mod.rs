@@ -33,7 +33,7 @@ pub use marks::{Marking, Marks};
 pub use partitions::{Case, Lacks, Placement, Placements, Shortage};
 pub use past::{Befallen, PastOfPartitions};
 pub use reported::{Deviation, Drift, Reported, Said, Shadowed};
-pub use rules::RULES;
+pub use rules::{REPLICA_DOWN, RULES};
 
 use crate::activity::Shutdown;
 use crate::ids::{NodeId, Timestamp, Uuid};

@@ -471,7 +471,9 @@ fn committed(history: &History, forks: &[Fork], members: &[usize], copies: &[Cop
     let Some((first, furthest)) = history.copies.first().and_then(|at| Some((*at, copies.get(*at)?))) else {
         return known;
     };
-    let votes = Votes::of(furthest);
+    // Damage may hide a change of the voters.
+    let intact = members_of(history, copies).into_iter().find(|copy| copy.errors == 0 && copy.epoch == furthest.epoch);
+    let votes = Votes::of(intact.unwrap_or(furthest));
     let voters = &votes.voters;
     // A copy of another history holds of this one what is before the fork.
     let shares = |at: usize, copy: &Copy<'_>| {

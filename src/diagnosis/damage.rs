@@ -32,15 +32,18 @@ fn of_damage(problems: &mut [Problem], log: &Log, folder: &Path, (is_voter, is_a
     for problem in problems {
         let has_own = problem.steps.iter().any(|step| step.when.is_none());
         let left_out = match problem.code {
-            Code::MissingEnd if !has_own => Some("its *.log files"),
+            Code::MissingEnd if !has_own => Some(if log.segments().is_empty() {
+                "have been made without its *.log files"
+            } else {
+                "be truncated, or lack its newest segments"
+            }),
             Code::StateBeforeUnknown if problem.steps.is_empty() => {
-                Some("its snapshots, which only Kafka's user may read")
+                Some("have been made without its snapshots, which only Kafka's user may read")
             }
             _ => None,
         };
-        if let Some(files) = left_out {
-            let what =
-                format!("look for a complete copy before the node starts: this one may have been made without {files}");
+        if let Some(how) = left_out {
+            let what = format!("look for a complete copy before the node starts: this one may {how}");
             problem.steps.push(Step { when: None, what });
         }
         let stops =

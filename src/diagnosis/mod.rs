@@ -131,6 +131,7 @@ impl Serialize for Diagnosis {
 }
 
 fn caveat(audit: &Audit) -> Option<String> {
+    let log = audit.shown().image().log();
     let has = |code| audit.read.counts().any(|(other, ..)| other == code);
     let offline = audit.judged().image().topics().sums().offline as u64;
     Some(if has(Code::DraftVersion) {
@@ -143,6 +144,8 @@ fn caveat(audit: &Audit) -> Option<String> {
         format!("{} waiting for a broker.", counted(Thousands(offline), "partition was", "partitions were"))
     } else if has(Code::AbsentDirectory) {
         "Part of this broker's data is not here, and was not checked.".to_owned()
+    } else if log.folder().is_some_and(|folder| folder != log.path()) && log.side_files().meta_properties.is_none() {
+        "Nothing is wrong with the log, but a node cannot start without meta.properties, which is not here.".to_owned()
     } else {
         return None;
     })
@@ -154,6 +157,7 @@ pub fn judged(audit: &Audit) -> Vec<Problem> {
     let mut all = at_start(audit.problems().into_iter().cloned().collect(), state.image().log(), state.problems());
     loads_part(&mut all, audit);
     early_elr(&mut all, state.image());
+    save_before_start(&mut all);
     damage::complete(&mut all, state.image());
     // Nothing in the state can be fixed before there is a leader.
     let blocks = |problem: &Problem| problem.code.as_str() == "failed-elections";
@@ -180,6 +184,23 @@ pub fn wait_for_leader(problem: &mut Problem) {
     let is_tool = |word: &str| word.contains("kafka-") && word.contains(".sh") && !word.contains("kafka-storage");
     for step in problem.steps.iter_mut().filter(|step| step.what.split(' ').any(is_tool)) {
         step.when.get_or_insert(Step::ELECTED);
+    }
+}
+
+/// After an unclean election, a broker that starts drops the records that the new leader lacks.
+fn save_before_start(all: &mut [Problem]) {
+    let is_at_risk = |problem: &&Problem| {
+        problem.code.as_str() == "recovering-partition"
+            && problem.consequences.iter().any(|follows| follows.what == crate::audit::REPLICA_DOWN)
+    };
+    let Some(found) = all.iter().find(is_at_risk).and_then(|problem| problem.evidence.as_ref()) else { return };
+    let which = match found.objects.as_slice() {
+        [one] => &one.object,
+        _ => "the recovering partitions",
+    };
+    let what = format!("first back up {which} on the brokers that are down");
+    if let Some(down) = all.iter_mut().find(|problem| problem.code.as_str() == "broker-down") {
+        down.steps.insert(0, Step { when: None, what });
     }
 }
 

@@ -208,7 +208,12 @@ impl<'a> Without<'a> {
         let complete = candidates.ready.iter().chain(&candidates.awaited);
         let complete: BTreeSet<i32> = complete.chain(&candidates.last_known).copied().collect();
         let mut replicas = self.lost(view).filter(|(id, _)| complete.contains(id));
+        // The last running member of the ELR is the only one that can be elected now.
+        let eligible = Among::of(view.elr);
+        let is_up = |id: &i32| self.image.cluster().brokers().get(id).is_some_and(|broker| !broker.fenced);
+        let mut running = self.lost(view).filter(|(id, _)| self.elr && eligible.has(*id) && is_up(id)).peekable();
         !complete.is_empty() && replicas.all(|(_, lost)| lost)
+            || candidates.ready.is_empty() && running.peek().is_some() && running.all(|(_, lost)| lost)
     }
 
     /// Each replica, and whether it is gone.

@@ -145,7 +145,7 @@ pub(super) fn choose(
         let mut problem = Problem::new(
             Code::NoFooter,
             Place::file(Arc::clone(&opened.path)).at(opened.scan.read_to),
-            format!("{} and is ignored", opened.unfinished()),
+            format!("{}, so kraftlens ignores it", opened.unfinished()),
         )
         .kafka(if opened.ends.header.is_some() && !opened.has_level() {
             WITHOUT_LEVEL

@@ -233,3 +233,32 @@ fn an_upgrade_says_what_it_brings() {
     };
     assert!(brings_scram("too-old") && !brings_scram("old-enough"));
 }
+
+/// Brokers 1 and 2 announce their shutdown in one batch, at offsets 197 and 213.
+#[test]
+fn a_shutdown_is_not_seen_before_it_happens() {
+    let log = open(&samples().join("kafka-4.4.0-dynamic/controller-3001"));
+    let is_stopped = |at| {
+        let then = Arc::new(log.again(Some(Offset(at)), Base::Newest).unwrap());
+        matches!(diagnose(&then, &Parameters::default()).situation, Situation::Stopped { .. })
+    };
+    assert!(!is_stopped(200) && is_stopped(213));
+}
+
+#[test]
+fn a_controller_without_meta_properties_is_not_called_ready() {
+    let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    assert!(changed(&node, |node| fs::remove_file(node.join("meta.properties")).unwrap()).caveat.is_some());
+    assert_eq!(changed(&node, |_| {}).caveat, None);
+}
+
+/// BR-42: orders-3 had an unclean election, and only broker 5 can be elected for orders-2.
+#[test]
+fn one_piece_of_advice_does_not_undo_another() {
+    use kraftlens::{analysis::EffectiveConfigs, impact::Without};
+    let log = open(&case("BR-42-leaderless-partitions"));
+    assert!(diagnose(&log, &Parameters::default()).problems[0].problem.steps[0].what.contains("orders-3"));
+    let state = State::read(log);
+    let without = Without::each_broker(EffectiveConfigs::of(state.image(), None));
+    assert!(without[&5].is_harmful() && !without[&6].is_harmful());
+}

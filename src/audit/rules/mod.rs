@@ -103,6 +103,9 @@ pub(super) use client_push_policy::is_of_push;
 /// What is said of partitions that can never have enough replicas in sync.
 pub(super) const FEW_REPLICAS: &str = under_min_isr::FEW_REPLICAS.0;
 
+/// The label of recovering partitions that have a replica on a broker that is down.
+pub const REPLICA_DOWN: &str = recovering_partition::MISSES_ONE.0;
+
 use super::Rule;
 
 /// All rules, in the order in which problems of one severity are reported: first what hurts clients.

@@ -84,8 +84,8 @@ fn effect(without: &Without<'_>) -> String {
         (Harm::NoLeader, "goes offline", "go offline"),
         (
             Harm::LastCopy,
-            "that is offline loses its last complete copy",
-            "that are offline lose their last complete copy",
+            "that is offline loses the replica that it needs",
+            "that are offline lose the replicas that they need",
         ),
         (Harm::UnderMinIsr, "refuses writes with acks=all", "refuse writes with acks=all"),
     ];

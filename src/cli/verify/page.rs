@@ -1,11 +1,12 @@
 //! The page of `verify`: what is wrong, then what was checked.
 
 use crate::diagnosis::Cause;
+use crate::log::FileKind;
 use crate::page::{Page, Row, Tone};
 use crate::problem::{Code, Problem, Severity};
 use crate::text::{Thousands, counted};
 use crate::verify::{Checked, Proof, Report, Role, Verdict};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// `problems` have their severities adjusted for their effect at startup.
@@ -36,7 +37,14 @@ pub(super) fn page(report: &Report, problems: &[Problem], other: Option<&Cause>)
 fn list(problems: &[Problem], report: &Report, page: &mut Page) {
     const SHOWN: u64 = 5;
     let mut shown: BTreeMap<(Code, Severity), u64> = BTreeMap::new();
+    // A damaged snapshot is one problem with one fix, however much is wrong in it.
+    let mut damaged = BTreeSet::new();
     for problem in problems {
+        let snapshot = problem.place.file.as_ref().filter(|file| FileKind::of_finished_checkpoint(file).is_some());
+        if snapshot.is_some_and(|file| damaged.contains(file)) {
+            continue;
+        }
+        damaged.extend(snapshot.filter(|_| problem.severity == Severity::Error && problem.code.is_damage()));
         let count = shown.entry((problem.code, problem.severity)).or_default();
         *count = count.saturating_add(1);
         if *count <= SHOWN {
@@ -78,7 +86,9 @@ fn checked(report: &Report) -> Vec<Row> {
     let mut rows = vec![Row::new("checked", parts.join(", "))];
     rows.extend(report.at_start.iter().map(|step| Row::new("at start", format!("Kafka {}", step.words))));
     if report.at_start.is_empty() && report.folder.is_some() {
-        rows.push(Row::new("at start", "Kafka loads everything"));
+        let has_identity = report.files.iter().any(|file| file.path.ends_with("meta.properties"));
+        let needs = if has_identity { "" } else { ", but only with meta.properties, which is not here" };
+        rows.push(Row::new("at start", format!("Kafka loads everything{needs}")));
     }
     rows.extend(report.proofs.iter().map(proved));
     rows

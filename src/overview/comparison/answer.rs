@@ -305,14 +305,14 @@ impl<'a> Names<'a> {
             Some(why) if !self.cluster.best.is_tie => answer
                 .step(format!("keep the log of {}, because {why}", self.names(&kept)))
                 .step(format!("save what only {} has: {diff}", self.names(&other)))
-                .step(format!("replace {} with a copy of {source} before any node starts", self.folders(&other))),
+                .step(format!("before any node starts, move {} to a safe place and replace it with a copy of {source}, including quorum-state", self.folders(&other))),
             _ => answer
                 .step(format!(
                     "choose one log: those of {} are equally new, and nothing on disk shows which is right",
                     self.names(&both)
                 ))
                 .step(format!("see what each of them has: {diff}"))
-                .step("replace the other one with a copy of it before any node starts"),
+                .step("before any node starts, move the other log to a safe place and replace it with a copy of the chosen one"),
         }
     }
 
