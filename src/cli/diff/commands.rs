@@ -108,7 +108,7 @@ fn head(inputs: &(Input<'_>, Input<'_>), commands: &[&Command], out: &mut dyn Wr
     )?;
     if destroys {
         writeln!(out, " [DELETE=yes]")?;
-        writeln!(out, "# Without DELETE=yes no topic, credential, voter or registration is deleted.")?;
+        writeln!(out, "# Without DELETE=yes commands that delete something or change retention are only printed.")?;
     } else {
         writeln!(out)?;
     }

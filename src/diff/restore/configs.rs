@@ -18,6 +18,8 @@ pub(super) type Target = Vec<(&'static str, Option<String>)>;
 pub(super) struct Keys {
     set: BTreeMap<Arc<str>, String>,
     delete: Vec<Arc<str>>,
+    /// Whether a value that is set may make Kafka delete records.
+    expires_data: bool,
 }
 
 impl Restore<'_> {
@@ -44,6 +46,11 @@ impl Restore<'_> {
             Some(Some(Value::Secret(_))) if !self.reveal => "the value is a secret; add --reveal to restore it",
             Some(Some(_)) if !known => "Kafka 4.4 rejects this config as unknown",
             Some(Some(Value::Text(value) | Value::Secret(value))) => {
+                let has_data =
+                    kind != ConfigResourceType::TOPIC || self.after.topics().by_name(&resource.name).is_some();
+                if has_data && (key.contains("retention.") || key.ends_with("cleanup.policy")) {
+                    self.settings.entry((Part::Configs, target.clone())).or_default().expires_data = true;
+                }
                 return self.set(Part::Configs, target, key, Some(value.clone()));
             }
             _ => return,
@@ -101,7 +108,7 @@ fn target(resource: &Resource) -> Option<Target> {
     Some(vec![(kind, name)])
 }
 
-pub(super) fn alter(target: &[(&'static str, Option<String>)], Keys { set, delete }: &Keys) -> Step {
+pub(super) fn alter(target: &[(&'static str, Option<String>)], Keys { set, delete, expires_data }: &Keys) -> Step {
     let mut tool = Tool::new("kafka-configs.sh").cluster().word("--alter");
     for (kind, name) in target {
         tool = tool.option("--entity-type", kind);
@@ -127,6 +134,9 @@ pub(super) fn alter(target: &[(&'static str, Option<String>)], Keys { set, delet
     }
     if !delete.is_empty() {
         tool = tool.option("--delete-config", &delete.join(","));
+    }
+    if *expires_data || !delete.is_empty() {
+        tool = tool.destroys();
     }
     tool.run()
 }

@@ -108,6 +108,7 @@ fn acl(image: &Image, at: RecordRef, how: &str) -> Result<Step, &'static str> {
         AclResourceType::USER => tool.option("--user-principal", &resource),
         _ => return Err("Kafka's tools do not support this resource type"),
     };
+    let tool = if how == "--remove" { tool.destroys() } else { tool };
     Ok(tool
         .option("--resource-pattern-type", pattern)
         .option(who, &principal)

@@ -254,12 +254,16 @@ fn nothing_is_deleted_unless_it_is_asked_for() {
         scram("eve", 2, 9, 8192),
         broker(9, 3, 33, "a", &[]),
         config(2, "t", "flush.ms", Some("1")),
+        acl(U, ("x", 3), ("User:eve", "*"), 3, 2),
     ];
-    let script = script(&cluster(), &after(change), &[]);
+    let before =
+        after(vec![config(4, "1", "log.retention.ms", Some("1")), config(4, "2", "num.io.threads", Some("3"))]);
+    let script = script(&before, &after(change), &[]);
     let (made, told) = calls(&script, &[]);
     assert_eq!(made.len(), 1, "{made:?}");
-    assert!(made[0].contains(&"flush.ms".to_owned()), "{made:?}");
-    for tool in ["kafka-topics.sh", "kafka-configs.sh", "kafka-cluster.sh"] {
+    assert!(made[0].contains(&"num.io.threads=3".to_owned()), "{made:?}");
+    assert!(told.contains("flush.ms") && told.contains("log.retention.ms"), "{told}");
+    for tool in ["kafka-topics.sh", "kafka-configs.sh", "kafka-cluster.sh", "kafka-acls.sh"] {
         let line = format!("not run without DELETE=yes: {tool} ");
         assert!(told.contains(&line), "{told}");
     }
