@@ -7,7 +7,7 @@ mod problem;
 mod wrap;
 
 pub use change::{WHO, action_words, field_rows, mark};
-pub use problem::{about, steps, test_for};
+pub use problem::{about, consequences, steps, test_for};
 pub use wrap::wrapped;
 
 use crate::problem::Severity;

@@ -24,6 +24,8 @@ use std::sync::Arc;
 ///
 /// Prints the state of the cluster, the cause of any trouble and the fix, in at most 15 lines. If PATH contains several
 /// nodes, all of them are read and compared.
+///
+/// By default only damaged files give exit status 1. For monitoring, use --fail-on or `kraftlens audit`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

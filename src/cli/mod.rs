@@ -239,6 +239,11 @@ fn not_run(error: &clap::Error, name: &str, words: &[String], console: &mut Cons
             let _ = console.err.write_all(help::program().as_bytes());
             return outcome::CANNOT;
         }
+        Unparsed::UnknownArgument if words.iter().any(|word| word.starts_with("--bootstrap-")) => {
+            let _ = writeln!(console.err, "kraftlens: it reads files, and does not connect to a cluster");
+            let _ = writeln!(console.err, "hint: give a node's log directory, as in `kraftlens info /var/lib/kafka`");
+            return outcome::CANNOT;
+        }
         _ => {
             outcome::refuse(error, name, console.err);
             hint_misplaced(words, console);

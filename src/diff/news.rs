@@ -451,7 +451,7 @@ fn told(difference: &Difference, before: &Image, after: &Image, reveal: bool) ->
         Id::Quota(entity, key) => (String::new(), format!("{}: {}", entity_name(entity), setting(key, sides("value")))),
         Id::ProducerIds => (String::new(), format!("allocated up to {}", text("nextProducerId"))),
         Id::Acl(_) => {
-            let may = if text("permissionType") == "DENY" { "may not" } else { "may" };
+            let may = if text("permissionType") == "DENY" { "is denied" } else { "is allowed" };
             let name = match &*text("patternType") {
                 "PREFIXED" => format!("{}*", text("resourceName")),
                 _ => text("resourceName"),
@@ -461,7 +461,7 @@ fn told(difference: &Difference, before: &Image, after: &Image, reveal: bool) ->
                 host => format!(" from {host}"),
             };
             let on = text("resourceType").to_lowercase();
-            (String::new(), format!("{} {may} {} {on} {name}{from}", text("principal"), text("operation")))
+            (String::new(), format!("{} {may} {} on {on} {name}{from}", text("principal"), text("operation")))
         }
         Id::Scram(mechanism, user) => {
             let mechanism = crate::kafka::codes::ScramMechanism(*mechanism).readable().to_string();

@@ -5,7 +5,7 @@ use super::copies::{Copy, Kin, reach};
 use super::report::{Report, below};
 use crate::diagnosis::{Cause, Situation, capital, sentence};
 use crate::ids::Offset;
-use crate::page::{Page, Row, Tone, about, steps};
+use crate::page::{Page, Row, Tone, about, consequences, steps};
 use crate::problem::Severity;
 use crate::text::{Thousands, counted, listed, shell_word};
 use crate::tree::level_name;
@@ -183,7 +183,14 @@ impl<'a> Cluster<'a> {
         facts.truncate(room.saturating_sub(notes.len().min(2)));
         let room = room.saturating_sub(facts.len());
         shorten(&mut notes, room);
-        evidence.truncate(room.saturating_sub(notes.len()));
+        let room = room.saturating_sub(notes.len());
+        // The consequences say more than an incomplete list of objects.
+        if let Some(cause) =
+            self.cause().filter(|cause| evidence.len() > room && !cause.problem.consequences.is_empty())
+        {
+            evidence = consequences(&cause.problem).collect();
+        }
+        evidence.truncate(room);
         next.into_iter().for_each(|next| page.line(next, None));
         for rows in [[evidence, steps, notes].concat(), facts].into_iter().filter(|rows| !rows.is_empty()) {
             page.gap();
@@ -213,7 +220,14 @@ impl<'a> Cluster<'a> {
         }
         if let Some(first) = first {
             let steps = first.problem.steps.iter().take_while(|step| step.when.is_none());
-            let all: Vec<String> = steps.map(|step| sentence(&step.what)).collect();
+            let mut all: Vec<String> = steps.map(|step| sentence(&step.what)).collect();
+            // A period after a command would be pasted with it.
+            if let Some(last) = all
+                .last_mut()
+                .filter(|last| last.contains(".sh ") && last.rsplit(' ').take(2).any(|word| word.starts_with("--")))
+            {
+                last.pop();
+            }
             return (!all.is_empty()).then(|| all.join(" "));
         }
         let partitions = &report.objects.partitions;

@@ -48,7 +48,12 @@ pub fn field_rows<'a>(id: Option<&Id>, fields: impl IntoIterator<Item = &'a Fiel
         };
         Row::new(&*field.name, words)
     };
-    fields.into_iter().filter(|field| !field.is_nothing()).map(row).collect()
+    // A partition without a leader or an ISR is worth a line.
+    fields
+        .into_iter()
+        .filter(|field| !field.is_nothing() || ["leader", "isr"].contains(&&*field.name))
+        .map(row)
+        .collect()
 }
 
 impl Page {

@@ -142,7 +142,7 @@ fn objects(problem: &Problem, most: usize) -> Vec<Row> {
 }
 
 /// `offline   1 partition: orders-1`
-fn consequences(problem: &Problem) -> impl Iterator<Item = Row> {
+pub fn consequences(problem: &Problem) -> impl Iterator<Item = Row> {
     problem.consequences.iter().map(|follows| {
         let count = counted(Thousands(follows.partitions), "partition", "partitions");
         let name = match (&follows.first, follows.partitions) {

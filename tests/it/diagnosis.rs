@@ -195,13 +195,12 @@ fn a_partition_without_a_leader_gets_the_step_that_helps_it() {
     let stuck = problem("offline-partition");
     let named: Vec<_> = stuck.evidence.as_ref().unwrap().objects.iter().map(|object| &*object.object).collect();
     assert_eq!(named, ["orders-1", "orders-2"]);
-    let command = |partition: i32| format!("--election-type unclean --topic orders --partition {partition}: broker ");
+    let command = |partition: i32| format!("--election-type unclean --topic orders --partition {partition}");
     let steps: Vec<_> = stuck.steps.iter().map(|step| &*step.what).collect();
     assert_eq!(steps.len(), 2, "{steps:?}");
     // What loses nothing comes first.
     for (step, partition, leader) in [(steps[0], 2, '5'), (steps[1], 1, '3')] {
-        let (_, rest) = step.split_once(&command(partition)).unwrap_or_else(|| panic!("{step}"));
-        assert!(rest.starts_with(leader), "{step}");
+        assert!(step.ends_with(&command(partition)) && step.contains(&format!("broker {leader}")), "{step}");
     }
 }
 

@@ -93,8 +93,8 @@ fn steps(context: &Context<'_>, ids: &[i32], offline: Option<(&Topic, i32)>, hit
     let when = if is_only_one { "if a disk is lost" } else { "if all disks are lost" };
     let what = if alive {
         format!(
-            "kafka-leader-election.sh {} --election-type unclean --topic {name} --partition {id}: another replica \
-             becomes leader, and any records it lacks are lost",
+            "elect another replica, which loses any records it lacks: kafka-leader-election.sh {} --election-type \
+             unclean --topic {name} --partition {id}",
             server(context)
         )
     } else if partition.replica_count() > 1 {

@@ -95,9 +95,9 @@ fn help(fate: Fate, case: &Case<'_>) -> String {
     let leader = leader.map_or_else(|| "another broker".to_owned(), |id| format!("broker {id}"));
     match fate {
         Fate::Elected => format!("check that a controller is active: it elects {leader} for {name} without loss"),
-        Fate::Eligible => format!("{election}: {leader} becomes leader, and no committed record is lost"),
+        Fate::Eligible => format!("elect {leader}, which loses no committed record: {election}"),
         Fate::Loses => format!("wait: a controller elects {leader} for {name}, and any records it lacks are lost"),
-        Fate::Unknown => format!("{election}: {leader} becomes leader, and any records it lacks are lost"),
+        Fate::Unknown => format!("elect {leader}, which loses any records it lacks: {election}"),
     }
 }
 

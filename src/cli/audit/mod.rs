@@ -245,7 +245,8 @@ fn of_copy(
     }
     let more = diagnosis.problems.len().saturating_sub(SHOWN);
     let more = (more > 0).then(|| counted(more, "more problem", "more problems"));
-    let infos = (diagnosis.infos > 0).then(|| format!("{} of severity info", Thousands(diagnosis.infos)));
+    let infos =
+        (diagnosis.infos > 0).then(|| counted(Thousands(diagnosis.infos), "info-level note", "info-level notes"));
     let more: Vec<String> = more.into_iter().chain(infos).filter(|_| !whole).collect();
     let accepted = (audit.accepted > 0).then(|| format!("{} accepted by the baseline", Thousands(audit.accepted)));
     if !more.is_empty() {

@@ -10,7 +10,7 @@ mod words;
 use super::common::Common;
 use super::console::Console;
 use super::json::{Stream, line};
-use super::outcome::{Answer, Failure, Outcome, usage};
+use super::outcome::{Answer, Failure, Outcome, print_notes, usage};
 use super::when::{When, when};
 use crate::diff::{Difference, Digest, Risk, Risks, Selection, Word, are_of_two_clusters, diff};
 use crate::error::{ErrorKind, Result};
@@ -42,7 +42,7 @@ pub(crate) struct DiffArgs {
     #[arg(required = true, num_args = 1..=2, value_name = "PATH")]
     paths: Vec<PathBuf>,
 
-    /// Offset or time of the first state, or last-healthy
+    /// The first state; also last-healthy, or yesterday and -2h before the log ends
     #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true)]
     from: Option<When>,
 
@@ -152,6 +152,7 @@ pub(crate) fn run(args: &DiffArgs, common: &Common, console: &mut Console<'_>) -
     }
     // The process ends after the answer, and freeing millions of partitions takes a while.
     let mut inputs = std::mem::ManuallyDrop::new(open(args, common)?);
+    print_notes(common, console.err);
     let is_exact = args.all || selection.only.contains(&Word::Image);
     selection.by_name =
         args.paths.len() == 2 && !is_exact && are_of_two_clusters(inputs.0.state.image(), inputs.1.state.image());

@@ -7,7 +7,7 @@ mod text;
 
 use super::common::Common;
 use super::console::Console;
-use super::outcome::{Answer, Failure, Outcome, usage};
+use super::outcome::{Answer, Failure, Outcome, print_notes, usage};
 use super::when::{When, when};
 use crate::diagnosis::capital;
 use crate::history::{Bounds, Event, EventKind, History};
@@ -37,7 +37,7 @@ pub(crate) struct HistoryArgs {
     /// An object such as topic:orders: see `kraftlens help objects`
     object: Option<Query>,
 
-    /// Start at this offset or time, or at last-healthy
+    /// Start here; also last-healthy, or yesterday and -2h before the log ends
     #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true)]
     from: Option<When>,
 
@@ -139,6 +139,7 @@ pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>
         return Err(usage("--follow needs a streaming format: use -o jsonl"));
     }
     let bounds = args.bounds(common)?;
+    print_notes(common, console.err);
     let object = match &args.object {
         None if args.follow => return story::follow(args, bounds, common, console),
         None => return story::run(args, bounds, common, console),

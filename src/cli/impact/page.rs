@@ -65,7 +65,7 @@ fn each(all: &[(Vec<Part>, Without<'_>)], report: &Report<'_>, common: &Common, 
             0 => "unknown: the log names no voters".to_owned(),
             1 => format!("{}, the only voter: without it no metadata changes", listed(voters)),
             _ if is_spare => format!("any one of {} can be switched off", listed(voters)),
-            _ => format!("none of {} can be switched off", listed(voters)),
+            _ => format!("none can be switched off (voters {})", listed(voters)),
         };
         rows.push(Row::new("controllers", words));
     }
@@ -128,7 +128,7 @@ fn one(parts: &[Part], without: &Without<'_>, page: &mut Page) {
     leaders.sort_by_key(|(broker, count)| (std::cmp::Reverse(*count), *broker));
     if !leaders.is_empty() {
         let leaders: Vec<String> =
-            leaders.iter().map(|(broker, count)| format!("broker {broker} of {}", Thousands(*count))).collect();
+            leaders.iter().map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count))).collect();
         rows.push(Row::new("new leaders", listed(&leaders)));
     }
     rows.push(quorum(&without.voters));

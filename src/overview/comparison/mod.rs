@@ -345,7 +345,7 @@ impl Copies<'_> {
                     format!("{copies} of {voters} voters hold them, and they are from the newest epoch")
                 }
                 Committed::AllVoters(voters) => {
-                    format!("all {voters} voters hold them, so whoever is elected has them")
+                    format!("all voters ({voters}) have them, so whoever is elected has them")
                 }
                 Committed::Unknown => {
                     "there is no snapshot, and no majority of voters has records from the newest epoch".to_owned()

@@ -98,6 +98,7 @@ fn status_and_words() {
         (cat(&whole, "/image/zzz"), 2, &["no such entry: /image/zzz", "\nhint: "]),
         (cat(&whole, "/image/topics"), 2, &["/image/topics: is a directory\nhint: "]),
         (with(&whole, &["--color", "sometimes"]), 2, &["invalid value 'sometimes'"]),
+        (with(&whole, &["--bootstrap-server", "x:9092"]), 2, &["connect"]),
         (with(&whole, &["--max-batch", "0"]), 2, &["--max-batch"]),
         (
             vec!["tree".into(), arg(&whole).into(), "/image".into(), "--format".into(), "kafka-jsonl".into()],

@@ -26,7 +26,7 @@ impl<'a> Names<'a> {
         };
         let is_behind = best.is_none_or(|best| end(best) < last);
         if !damaged.iter().any(is_cut) && is_behind {
-            let words = format!("The {count} copies agree, but {} cannot start as they are.", self.names(&damaged));
+            let words = format!("The {count} copies agree, but {} cannot start yet.", self.names(&damaged));
             let each = damaged.iter().map(|copy| format!("`kraftlens info {}`", self.folder(*copy)));
             return Some(
                 Answer::new(Severity::Error, words)
