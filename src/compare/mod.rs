@@ -478,7 +478,7 @@ fn committed(history: &History, forks: &[Fork], members: &[usize], copies: &[Cop
     // A copy of another history holds of this one what is before the fork.
     let shares = |at: usize, copy: &Copy<'_>| {
         if history.copies.contains(&at) {
-            return copy.end;
+            return copy.kept;
         }
         let with = |fork: &&Fork| fork.names(first);
         let offset = |fork: &Fork| fork.overlap.difference.map(|d| d.offset);

@@ -255,7 +255,9 @@ impl<'a> Cluster<'a> {
                     all => format!("The first leader writes metadata.version {level} and the voters {}.", listed(all)),
                 })
             }
-            Situation::Stopped { in_order: true, .. } if is_calm && partitions.offline == 0 => {
+            Situation::Stopped { in_order: true, .. }
+                if is_calm && partitions.offline == 0 && report.diagnosis.caveat.is_none() =>
+            {
                 let whose = match partitions.partitions {
                     0 => return None,
                     1 => "the only partition gets its leader".to_owned(),

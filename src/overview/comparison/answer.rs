@@ -2,6 +2,7 @@
 //! voter is told to start with an empty directory while there may be no leader: it would vote for one that lacks records.
 
 mod damage;
+mod voters;
 
 use super::{ClusterReport, Comparison, CopyReport, ForkReport, MemberReport, VoterList};
 use crate::audit::{bootstrap_server, is_of_copy};
@@ -11,7 +12,7 @@ use crate::ids::NodeId;
 use crate::image::State;
 use crate::kafka::levels::{LevelText, MINIMUM_4X};
 use crate::page::{Row, Tone};
-use crate::problem::{Severity, Step};
+use crate::problem::{Code, Severity, Step};
 use crate::text::{Utc, listed, shell_word};
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -186,6 +187,9 @@ impl<'a> Names<'a> {
         if count == 1 {
             return Answer::new(None, "There is only one copy of this cluster.");
         }
+        if let Some(answer) = self.standalone() {
+            return answer;
+        }
         if !copies.iter().any(|copy| self.has_log(*copy)) {
             let is_gone = copies.iter().filter_map(|copy| self.copy(*copy)).any(|copy| copy.errors > 0);
             return match is_gone {
@@ -194,12 +198,18 @@ impl<'a> Names<'a> {
                 false => Answer::new(None, "None of these nodes has ever started."),
             };
         }
-        let found = self.ids().or_else(|| self.of_one_node()).or_else(|| self.one_id()).or_else(|| self.voter_lists());
-        let found = found.or_else(|| self.no_majority(count));
+        let found = self
+            .ids()
+            .or_else(|| self.of_one_node())
+            .or_else(|| self.one_id())
+            .or_else(|| self.cloned())
+            .or_else(|| self.voter_lists());
+        let found = found.or_else(|| self.only_in_damaged()).or_else(|| self.no_majority(count));
         let found = found.or_else(|| self.cluster.at_stake.as_ref().map(|records| self.first(records)));
         let found = found.or_else(|| self.cluster.unseen.as_ref().map(|unseen| self.unseen(unseen)));
+        let found = found.or_else(|| self.voters_behind()).or_else(|| self.empty_voter());
         let found = found.or_else(|| self.differing()).or_else(|| self.stuck(count)).or_else(|| self.damaged(count));
-        let found = found.or_else(|| self.without_vote(count)).or_else(|| self.empty_leader());
+        let found = found.or_else(|| self.without_vote(count));
         found.unwrap_or_else(|| match is_partial {
             true => Answer::new(
                 Severity::Warning,
@@ -207,24 +217,6 @@ impl<'a> Names<'a> {
             ),
             false => self.agreed(count),
         })
-    }
-
-    /// The last leader with an empty disk, where the others are no majority without it.
-    // Checked with Kafka 4.4.0: it stops at the first request that takes it for the leader, and nobody is elected.
-    fn empty_leader(&self) -> Option<Answer> {
-        let image = self.states.get(self.best()).map(State::image)?;
-        let leader = image.quorum().leaders().last()?.leader;
-        let mut empty = self.members().map(|member| member.copy).filter(|copy| !self.has_log(*copy));
-        let copy = empty.find(|copy| self.node(*copy) == Some(leader))?;
-        if self.others(&[copy]) >= self.cluster.election.needed {
-            return None;
-        }
-        let (folder, log) = (self.folder(copy), self.folder(self.best()));
-        let words = format!("Node {leader} led last and has lost its log: it cannot start with an empty disk.");
-        Some(
-            Answer::new(Severity::Error, words)
-                .step(format!("put a copy of {log} into {folder} before any node starts")),
-        )
     }
 
     /// Nothing prevents a start.
@@ -296,6 +288,18 @@ impl<'a> Names<'a> {
                 self.names(&kept),
                 self.names(&other)
             ),
+        };
+        // The epoch of a batch is not covered by its CRC.
+        let has_bad_epoch = |copy: &usize| {
+            self.states
+                .get(*copy)
+                .is_some_and(|state| state.problems().counts().any(|(code, ..)| code == Code::EpochFalls))
+        };
+        let headline = match other.as_slice() {
+            [one] if has_bad_epoch(one) => {
+                format!("The log of {} is damaged: it has a wrong epoch at offset {}.", self.name(*one), fork.offset)
+            }
+            _ => headline,
         };
         let answer = Answer::new(Severity::Error, headline);
         let (source, rival) = (self.folder(keep), other.first().copied().unwrap_or(keep));
@@ -527,8 +531,7 @@ impl<'a> Names<'a> {
         let words = format!("Start {nodes} {holder} first: offsets {from} to {to} are on no other voter.");
         let why =
             format!("nodes {} could elect a leader without these records, and they would be lost", listed(without));
-        let answer =
-            Answer::new(Severity::Error, words).why(why).step(format!("save a copy of {}", self.folder(self.best())));
+        let answer = Answer::new(Severity::Error, words).why(why).step(self.save_all());
         if empty.is_empty() {
             return answer
                 .step(format!("start {nodes} {holder} and one other voter; start the rest when they have a leader"));

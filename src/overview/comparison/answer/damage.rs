@@ -2,13 +2,33 @@
 //! whole.
 
 use super::{Answer, Names};
+use crate::compare::changes_from;
 use crate::diagnosis::cut_before;
 use crate::ids::{NodeId, Offset};
-use crate::problem::{Problem, Severity, Step};
+use crate::problem::{Code, Problem, Severity, Step};
 use crate::text::listed;
 use crate::verify::{self, Does, hindrances};
 
 impl<'a> Names<'a> {
+    /// Changes that only damaged logs have, while the intact voters are no majority: they may have been committed.
+    pub(super) fn only_in_damaged(&self) -> Option<Answer> {
+        let log = |copy: usize| self.states.get(copy).map(|state| state.image().log());
+        let copies = self.members().map(|member| member.copy).filter(|copy| self.has_log(*copy));
+        let (damaged, intact): (Vec<usize>, Vec<usize>) = copies.partition(|copy| {
+            self.copy(*copy).is_some_and(|copy| copy.errors > 0)
+                && log(*copy).is_some_and(|log| log.kafka_cut().is_some() || log.missing().is_some())
+        });
+        let best = intact.iter().copied().max_by_key(|copy| self.end(*copy));
+        let end = best.map_or(Offset(0), |best| self.end(best));
+        let has_more = damaged
+            .iter()
+            .filter_map(|copy| log(*copy))
+            .any(|log| log.missing().is_none_or(|gap| gap.code != Code::MissingEnd) && changes_from(log, end) > 0);
+        let is_majority = self.voting().filter(|copy| intact.contains(copy)).count() >= self.cluster.election.needed;
+        let last = damaged.iter().map(|copy| self.end(*copy).plus(-1).0).max();
+        (has_more && !is_majority).then(|| self.none_whole(&damaged, best, last))
+    }
+
     /// Copies that are damaged, where the others have all that they had.
     pub(super) fn damaged(&self, count: usize) -> Option<Answer> {
         let is_damaged = |copy: &usize| self.copy(*copy).is_some_and(|copy| copy.errors > 0);
@@ -26,7 +46,8 @@ impl<'a> Names<'a> {
         };
         let is_behind = best.is_none_or(|best| end(best) < last);
         if !damaged.iter().any(is_cut) && is_behind {
-            let words = format!("The {count} copies agree, but {} cannot start yet.", self.names(&damaged));
+            let words =
+                format!("The {count} copies agree, but {} cannot start without a repair.", self.names(&damaged));
             let each = damaged.iter().map(|copy| format!("`kraftlens info {}`", self.folder(*copy)));
             return Some(
                 Answer::new(Severity::Error, words)
@@ -51,8 +72,7 @@ impl<'a> Names<'a> {
     // it on.
     fn none_whole(&self, damaged: &[usize], best: Option<usize>, last: Option<i64>) -> Answer {
         let (names, folders) = (self.names(damaged), self.folders(damaged));
-        let all: Vec<usize> = self.members().map(|member| member.copy).filter(|copy| self.has_log(*copy)).collect();
-        let save = format!("save a copy of {}", self.folders(&all));
+        let save = self.save_all();
         if let Some((copy, problem)) = damaged.iter().find_map(|copy| Some((*copy, self.stopped_by(*copy)?))) {
             let words = format!("No controller stays up with the log of {names}: {}.", problem.summary);
             let answer = Answer::new(Severity::Error, words).step(save);
@@ -68,11 +88,13 @@ impl<'a> Names<'a> {
                 None => answer.step("look for a release that reads the record, and do not start an older copy alongside these"),
             };
         }
-        let kept = self.members().filter_map(|member| self.kept(member.copy)).max().unwrap_or_default();
+        let kept =
+            self.voting().chain(damaged.iter().copied()).filter_map(|copy| self.kept(copy)).max().unwrap_or_default();
         let answer = Answer::new(Severity::Error, format!("Do not start any node yet: the log of {names} is damaged."))
             .step(save)
             .step(self.joined())
-            .step(format!("put that log in place of the *.log files in {folders} before any node starts"));
+            .step(format!("put that log in place of the *.log files in {folders} before any node starts"))
+            .step("run this comparison again to see which node must start first");
         match last.filter(|last| *last >= kept.0) {
             Some(last) => answer.why(format!(
                 "each node truncates its log at the damage when it starts, and offsets {kept} to {last} would be lost"
