@@ -16,6 +16,9 @@ pub(super) const RULE: Rule = Rule {
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let level = context.image().features().metadata_version();
     if let Some((level, at)) = level.filter(|(level, _)| *level < levels::MINIMUM_4X) {
+        if context.parameters.given.release.is_some_and(|release| level < levels::lowest(release)) {
+            hits.weigh(Severity::Error);
+        }
         hits.headline(format!("no node of Kafka 4.x starts on metadata.version {}", LevelText(level)));
         hits.add(&Id::Feature(METADATA_VERSION.into()), at, format!("{} {}", LevelText(level), context.since(at)));
     }

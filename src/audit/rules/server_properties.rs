@@ -25,7 +25,9 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         roles(file).or_else(|| lost_role(context, file)),
         metadata_dir(context, file),
         log_dirs(context, file),
-        no_voters(context, file),
+        no_voters(context, file).or_else(|| required(file)),
+        listener(context, file),
+        wrong_node(context, file),
         addresses(context, file),
         login(context, file),
     ];
@@ -200,5 +202,71 @@ fn log_dirs(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
     (used > listed).then(|| Fault {
         what: format!("broker {node} has replicas in {used} log directories, but log.dirs lists {listed}"),
         fix: "add the missing directories to log.dirs, or the broker recreates their replicas empty".to_owned(),
+    })
+}
+
+/// Settings that every node needs. A file without listeners is taken to be an excerpt.
+// Kafka: KafkaConfig.validateValues.
+fn required(file: &ServerProperties) -> Option<Fault> {
+    file.get("process.roles").and(file.get("listeners"))?;
+    let needed: [&[&str]; 2] =
+        [&["controller.listener.names"], &["controller.quorum.bootstrap.servers", STATIC_VOTERS]];
+    let key = needed.into_iter().find(|keys| keys.iter().all(|key| file.get(key).is_none()))?.first()?;
+    Some(Fault {
+        what: format!("the file has no {key}: the node refuses to start"),
+        fix: format!("set {key} as on the other nodes"),
+    })
+}
+
+/// The node does not listen where the other voters of a dynamic quorum look for it.
+fn listener(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
+    let (set, node) = (context.image().quorum().voters().filter(|set| set.voters.len() > 1)?, node_id(file)?);
+    let endpoints = &set.voters.iter().find(|voter| voter.id.0 == node)?.endpoints;
+    let own = [list(file, "listeners")?, list(file, "advertised.listeners").unwrap_or_default()].concat();
+    let is_served = endpoints.iter().any(|endpoint| {
+        own.iter().filter_map(|own| own.split_once("://")).any(|(name, address)| {
+            name.eq_ignore_ascii_case(&endpoint.name) && address.ends_with(&format!(":{}", endpoint.port))
+        })
+    });
+    let first = endpoints.first().filter(|_| !is_served)?;
+    Some(Fault {
+        what: format!(
+            "the other voters expect node {node} at {}://{}:{}, but the file has no such listener",
+            first.name, first.host, first.port
+        ),
+        fix: "restore that listener; change listeners on one node at a time, while the others have a leader".to_owned(),
+    })
+}
+
+/// An address of the quorum at which a broker is registered, or a different controller.
+fn wrong_node(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
+    let (cluster, records) = (context.image().cluster(), context.image().records());
+    let mut owners = Vec::new();
+    for broker in cluster.brokers().values().filter_map(|broker| records.broker(broker.registration)) {
+        owners.extend(
+            broker.end_points.iter().map(|e| (format!("{}:{}", e.host.to_str(), e.port), "broker", broker.broker_id)),
+        );
+    }
+    for node in cluster.controllers().values().filter_map(|node| records.controller(node.registration)) {
+        owners.extend(
+            node.end_points
+                .iter()
+                .map(|e| (format!("{}:{}", e.host.to_str(), e.port), "controller", node.controller_id)),
+        );
+    }
+    [STATIC_VOTERS, "controller.quorum.bootstrap.servers"].into_iter().find_map(|key| {
+        list(file, key)?.into_iter().find_map(|entry| {
+            let (wanted, address) =
+                entry.split_once('@').map_or((None, entry), |(id, address)| (id.parse().ok(), address));
+            let mut there = owners.iter().filter(|(known, ..)| known == address);
+            let is_right = there
+                .clone()
+                .any(|(_, role, id)| *role == "controller" && wanted.is_none_or(|wanted: i32| wanted == *id));
+            let (_, role, id) = there.next().filter(|_| !is_right)?;
+            Some(Fault {
+                what: format!("{key} has {entry}, but {role} {id} is registered at that address"),
+                fix: format!("correct the address in {key}"),
+            })
+        })
     })
 }

@@ -46,6 +46,8 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let in_list: BTreeSet<i32> = given.ids.iter().copied().collect();
     let voters: BTreeSet<i32> = voters.into_iter().collect();
     if quorum.voters().is_none() && in_list != voters {
+        hits.weigh(Severity::Error);
+        hits.says(["voter differs between controller.quorum.voters and the log: older releases refuse to start", "voters differ between controller.quorum.voters and the log: older releases refuse to start, and newer ones can elect two leaders"]);
         let old: Vec<i32> = voters.iter().copied().collect();
         hits.step(
             "to go back",

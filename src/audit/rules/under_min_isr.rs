@@ -12,8 +12,8 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "under-min-isr", severity: Severity::Error },
     title: "Partitions with fewer in-sync replicas than min.insync.replicas",
     says: [
-        "partition has fewer in-sync replicas than min.insync.replicas",
-        "partitions have fewer in-sync replicas than min.insync.replicas",
+        "partition is below min.insync.replicas and refuses writes with acks=all",
+        "partitions are below min.insync.replicas and refuse writes with acks=all",
     ],
     meaning: "Producers with acks=all get NOT_ENOUGH_REPLICAS. Brokers on 3.7 and later cap the minimum at the \
               replication factor. If brokers are down, see broker-down.",

@@ -24,6 +24,15 @@ pub(super) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let members = context.members();
+    if let (Some(release), Some((level, at))) =
+        (context.parameters.given.release, context.image().features().metadata_version())
+        && let Some(needed) = levels::first_release(level).filter(|needed| *needed > release)
+    {
+        hits.headline(format!("Kafka {release} does not start on metadata.version {}", LevelText(level)));
+        hits.add(&Id::Feature(METADATA_VERSION.into()), at, format!("raised {}", context.at(at)));
+        hits.weigh(Severity::Error);
+        return hits.step(None, format!("start the nodes with Kafka {needed} or later"));
+    }
     let brokers = members.brokers.values().map(|m| (Id::Broker(m.id), m));
     let controllers = members.controllers.values();
     let controllers = controllers.filter(|m| members.controllers_count() && !m.decommissioned);
