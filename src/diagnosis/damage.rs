@@ -23,7 +23,30 @@ pub(super) fn complete(problems: &mut [Problem], image: &Image) {
     if let Some(folder) = image.log().folder() {
         of_damage(problems, image.log(), folder, (is_voter, is_alone));
     }
-    problems.iter_mut().for_each(|problem| fill(problem, is_alone));
+    let leader = side_files.quorum_state.as_ref().map(|file| file.leader_id).filter(|id| id.0 >= 0);
+    let has_others = !is_voter || voters.len() > 1 || leader.zip(own).is_some_and(|(leader, own)| leader != own);
+    for problem in problems {
+        if problem.code == Code::MissingEnd
+            && has_others
+            && let Some(alone) = problem.kafka.take()
+        {
+            problem.kafka = Some(format!("fetches the records again if the leader has them; otherwise it {alone}"));
+        }
+        // One of two voters never leads alone.
+        if is_voter && own.is_some() && voters.len() == 2 {
+            problem.steps.retain(|step| step.when != Some(Step::LED));
+            for step in problem
+                .steps
+                .iter_mut()
+                .filter(|step| step.when == Some(Step::LEADERLESS) && can_be_copied(problem.code))
+            {
+                let what = "before either voter starts, run `kraftlens compare` on both to see how to repair this log"
+                    .to_owned();
+                *step = Step { when: None, what };
+            }
+        }
+        fill(problem, is_alone);
+    }
 }
 
 /// What the other nodes can do for a damaged copy.

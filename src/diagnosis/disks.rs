@@ -6,10 +6,10 @@ use crate::error::Place;
 use crate::ids::{Offset, Uuid};
 use crate::image::{Progress, State};
 use crate::log::{Base, FileKind, Log};
-use crate::log_dirs::{Disks, Found, Known, LogDir, TopicId, log_dirs, missing, survey};
+use crate::log_dirs::{Disks, Found, Known, LogDir, Missing, TopicId, log_dirs, missing, registered, survey};
 use crate::problem::{Code, Problem, Problems, Severity};
 use crate::source::EntryKind;
-use std::collections::BTreeSet;
+
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ pub fn look(log: &Arc<Log>, parameters: &Parameters, effort: Effort, progress: &
     let mut audit = audit::look(log, parameters, effort, progress)?;
     // What is on the disks now says nothing of an earlier moment.
     if !parameters.given.earlier {
-        let mut found = on_disks(&audit, &of_node(log));
+        let mut found = on_disks(&audit, &of_node(log, audit.shown()));
         found.extend(older_snapshots(log).collect());
         audit.add_beside(&found, parameters);
     }
@@ -43,19 +43,29 @@ pub fn judge_disks(dirs: Vec<LogDir>, known: Option<&Known>, node: Option<i32>) 
     // A node that never started has no state to compare with.
     let has_state = |known: &&Known| known.state.image().provenance().offset >= Offset(0) || known.missing().is_some();
     let is_metadata = matches!(dirs.as_slice(), [one] if one.metadata.is_some() && one.folders.is_empty());
-    let mut disks = survey(dirs, known.filter(has_state), node);
+    // A broker catches up with the leader before it looks at its partitions.
+    let is_behind = |known: &&Known| {
+        let image = known.state.image();
+        let own = image.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
+        let voters = image.quorum().voter_ids();
+        image.cluster().brokers().is_empty() && !voters.is_empty() && own.is_some_and(|own| !voters.contains(&own))
+    };
+    let mut disks = survey(dirs, known.filter(has_state).filter(|known| !is_behind(known)), node);
     if is_metadata {
         // A copy of only the metadata says nothing about the rest of the node.
         disks.problems.retain_codes(|code| code != Code::AbsentDirectory);
         disks.problems.make_remarks(&[Code::MissingReplica, Code::UnregisteredDirectory]);
     }
-    disks.problems.edit(|problem| super::damage::fill(problem, false));
+    disks.problems.edit(|problem| match known.filter(|known| known.missing() == Some(problem)) {
+        Some(known) => super::damage::complete(std::slice::from_mut(problem), known.state.image()),
+        None => super::damage::fill(problem, false),
+    });
     disks
 }
 
 /// The log directories of the node whose log this is: the one with the log, and of those below the path, or else beside
 /// that one, those without a log that are nearer to it than to another copy of the node.
-fn of_node(log: &Log) -> Vec<LogDir> {
+fn of_node(log: &Log, state: &State) -> Vec<LogDir> {
     let read = |dir: &Path| LogDir::read(dir, log.options()).ok();
     let Some((own, first)) = home(log).and_then(|own| Some((own.clone(), read(&own)?))) else { return Vec::new() };
     let Some(node) = first.node() else { return Vec::new() };
@@ -67,14 +77,14 @@ fn of_node(log: &Log) -> Vec<LogDir> {
     let around = around.iter().filter(|dir| **dir != own).filter_map(|dir| read(dir));
     // What merely lies beside it may be of another cluster, or a copy of the same disk.
     let cluster = |dir: &LogDir| dir.properties().and_then(|own| own.cluster_id.clone());
-    let is_other = |dir: &LogDir| cluster(dir) != cluster(&first) || dir.id() == first.id();
+    let is_other = |dir: &LogDir| cluster(dir) != cluster(&first) || dir.id() == first.id() && first.metadata.is_some();
     let around: Vec<LogDir> = around.filter(|dir| is_below || !is_other(dir)).collect();
     let copies = around.iter().filter(|dir| dir.metadata.is_some() && dir.node() == Some(node));
     let copies: Vec<Arc<Path>> = copies.map(|dir| Arc::clone(&dir.path)).collect();
     let is_only = around.iter().filter_map(LogDir::node).all(|id| id == node);
     let is_near = |dir: &LogDir| copies.iter().all(|copy| shared(&dir.path, copy) < shared(&dir.path, &own));
     let is_own = |dir: &LogDir| match dir.node() {
-        Some(id) => id == node,
+        Some(id) => id == node || dir.id().is_some_and(|id| registered(state.image(), node).contains(&id)),
         None => is_only && !dir.folders.is_empty(),
     };
     let others = around.into_iter().filter(|dir| dir.metadata.is_none() && is_own(dir) && is_near(dir));
@@ -147,11 +157,7 @@ None => problem
     found.retain_codes(|code| !matches!(code, Code::NothingToCompare | Code::MissingReplica));
     // A copy of the metadata alone has no partitions, and says nothing of those of the node.
     let is_bare = dirs.iter().all(|dir| dir.folders.is_empty());
-    let registered: Vec<Uuid> = own.node().map_or_else(Vec::new, |node| {
-        let image = known.state.image();
-        let view = image.cluster().brokers().get(&node).and_then(|broker| image.broker(broker));
-        view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect())
-    });
+    let registered = own.node().map_or_else(Vec::new, |node| registered(state.image(), node));
     let is_here = |id: &Uuid| dirs.iter().any(|dir| dir.id() == Some(*id));
     let are_all_here = !registered.is_empty() && registered.iter().all(is_here);
     let should_be_here = |id: Uuid| match dirs.iter().find(|dir| dir.id() == Some(id)) {
@@ -159,11 +165,20 @@ None => problem
         None => are_all_here,
     };
     for node in &disks.nodes {
-        let Some(id) = node.id.filter(|_| !is_bare && !node.missing.is_empty()) else { continue };
-        let listed = listed_partitions(state.image().log(), dirs);
-        let (lost, elsewhere): (Vec<_>, Vec<_>) = node.missing.iter().partition(|replica| {
-            should_be_here(replica.directory) || listed.contains(&format!("{} {}", replica.topic, replica.partition))
-        });
+        let Some(id) = node.id else { continue };
+        let was_here = |replica: &Missing| {
+            dirs.iter().any(|dir| dir.listed.contains(&(replica.topic.to_string(), replica.partition)))
+        };
+        if is_bare {
+            if node.missing.iter().any(was_here) {
+                found.push(Problem::new(Code::MissingReplica, Place::file(&*own.path), format!("all partition directories of broker {id} are missing"))
+.kafka("recreates them empty")
+.step("unless they were left out of this copy, see with `kraftlens disks` what is lost before the broker starts"));
+            }
+            continue;
+        }
+        let (lost, elsewhere): (Vec<_>, Vec<_>) =
+            node.missing.iter().partition(|replica| should_be_here(replica.directory) || was_here(replica));
         missing(id, lost, &mut found);
         if !elsewhere.is_empty() {
             let words = format!("some replicas of broker {id} are not here; it may have more log directories");
@@ -221,18 +236,4 @@ fn older_snapshots(log: &Log) -> impl Iterator<Item = Problem> {
                 .step("check the disk for errors; the state is not affected"),
         )
     })
-}
-
-/// The partitions that the broker last had in these directories, as `TOPIC NUMBER`. Before 3.7 the metadata does not say.
-fn listed_partitions(log: &Log, dirs: &[LogDir]) -> BTreeSet<String> {
-    let mut listed = BTreeSet::new();
-    for dir in dirs {
-        let Ok((bytes, _)) = log.storage().head(&dir.path.join("replication-offset-checkpoint"), 1 << 20) else {
-            continue;
-        };
-        listed.extend(
-            String::from_utf8_lossy(&bytes).lines().filter_map(|line| Some(line.rsplit_once(' ')?.0.to_owned())),
-        );
-    }
-    listed
 }

@@ -290,6 +290,7 @@ impl Cause {
         let mut causes: Vec<Self> = Vec::new();
         for problem in all.into_iter().filter(|problem| problem.severity > Severity::Info) {
             match causes.iter_mut().find(|cause| cause.explains(&problem)) {
+                Some(cause) if cause.problem.code == Code::MissingEnd && problem.code == Code::CutBatch => {}
                 Some(cause) if problem.code == Code::OrphanDirectory && problem.because.is_some() => {
                     cause.count_stray()
                 }
@@ -321,7 +322,7 @@ impl Cause {
 
     /// Counts a partition directory whose topic is only in the missing records.
     fn count_stray(&mut self) {
-        const WHAT: &str = "would become strays";
+        const WHAT: &str = "may become strays";
         match self.problem.consequences.iter_mut().find(|follows| follows.what == WHAT) {
             Some(strays) => strays.partitions = strays.partitions.saturating_add(1),
             None => self.problem.consequences.push(Consequence { what: WHAT, partitions: 1, first: None }),
@@ -341,8 +342,9 @@ impl Cause {
             }
         });
         let follows = other.because.as_ref().is_some_and(|(place, _)| *place == own.place);
+        let is_same_cut = own.code == Code::MissingEnd && matches!(other.code, Code::CutBatch | Code::ZeroTail);
         let lacks_history = own.code == Code::HistoryMissing && other.kafka.is_none();
-        follows || is_read && (is_kind || lacks_history || is_file.is_some())
+        follows || is_read && (is_kind || lacks_history || is_same_cut || is_file.is_some())
     }
 
     /// What is wrong and what comes of it, as a colleague could read it out on a call.
@@ -416,7 +418,7 @@ pub fn capital(words: &str) -> String {
     let mut rest = words.chars();
     match rest.next() {
         Some(first)
-            if first.is_lowercase() && !words.split(' ').next().is_some_and(|word| word.contains(['-', '.'])) =>
+            if first.is_lowercase() && !words.split(' ').next().is_some_and(|word| word.contains(['-', '.', '+'])) =>
         {
             first.to_uppercase().chain(rest).collect()
         }

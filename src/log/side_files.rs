@@ -240,7 +240,7 @@ fn refused(path: &Path, words: String) -> Problem {
         // Without it a node forgets whom it voted for.
         "quorum-state" => problem
             .step_when(Step::LED, "move quorum-state away, then start this node")
-            .step_when(Step::LEADERLESS, "start the other voters first, then this one without its quorum-state")
+            .step_when(Step::LEADERLESS, "stop all controllers, move this quorum-state away, then start them")
             .step_when(Step::ALONE, "move quorum-state away, then start this node"),
         "meta.properties" => problem.step(IDENTITY),
         "bootstrap.checkpoint" => {

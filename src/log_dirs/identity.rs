@@ -150,7 +150,7 @@ pub(super) fn ensemble(
             Ok(None) => {
                 starts = false;
                 let words = format!("log directory {name} has no meta.properties");
-                problems.push(match dir.folders.is_empty() {
+                problems.push(match dir.folders.is_empty() && dir.metadata.is_none() {
                     true => Problem::new(Code::NoIdentity, Place::file(&*dir.path), words)
                         .kafka("refuses to start until kafka-storage.sh has formatted it")
                         .step("if the disk is new: kafka-storage.sh format --ignore-formatted, with the cluster.id"),

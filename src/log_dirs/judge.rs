@@ -321,7 +321,7 @@ impl Judged {
 }
 
 /// The directories that a broker registered.
-pub(super) fn registered(image: &Image, node: i32) -> Vec<Uuid> {
+pub fn registered(image: &Image, node: i32) -> Vec<Uuid> {
     let broker = image.cluster().brokers().get(&node);
     let view = broker.and_then(|broker| image.broker(broker));
     view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect())

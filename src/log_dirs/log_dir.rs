@@ -5,6 +5,7 @@ use crate::error::{Denied, Error, Result};
 use crate::ids::Uuid;
 use crate::log::{METADATA_FOLDER, MetaProperties, Options, PartitionMetadata, Unread, offset_in};
 use crate::source::{Entry, EntryKind, Files};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -84,6 +85,10 @@ pub struct LogDir {
     pub clean_shutdown: Option<i64>,
     /// Whether the user who asks may not look into it: nothing is known of what it has.
     pub is_closed: bool,
+    /// The partitions that the broker last had here, by its offset files.
+    pub listed: BTreeSet<(String, i32)>,
+    /// Offset files that Kafka cannot parse.
+    pub malformed: Vec<&'static str>,
 }
 
 impl LogDir {
@@ -107,7 +112,21 @@ impl LogDir {
             metadata: None,
             clean_shutdown: clean_shutdown(&storage, path),
             is_closed: false,
+            listed: BTreeSet::new(),
+            malformed: Vec::new(),
         };
+        for name in ["replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"]
+        {
+            const LIMIT: u64 = 4 << 20;
+            let file = Some(path.join(name)).filter(|file| !is_link(&storage, file) && storage.is_file(file));
+            let read =
+                file.and_then(|file| storage.head(&file, LIMIT).ok()).filter(|(bytes, _)| (bytes.len() as u64) < LIMIT);
+            match read.map(|(bytes, _)| listed(&String::from_utf8_lossy(&bytes))) {
+                Some(Some(listed)) => dir.listed.extend(listed),
+                Some(None) => dir.malformed.push(name),
+                None => {}
+            }
+        }
         for (entry, looked) in looked_into(&storage, entries) {
             dir.misnamed.extend(looked.misnamed);
             dir.add(entry, looked.topic_id);
@@ -133,6 +152,8 @@ impl LogDir {
             metadata: None,
             clean_shutdown: None,
             is_closed: true,
+            listed: BTreeSet::new(),
+            malformed: Vec::new(),
         }
     }
 
@@ -364,4 +385,21 @@ fn look(storage: &Files, folder: &Path, depth: u32, found: &mut Vec<PathBuf>) ->
         }
     }
     Ok(Below::Other)
+}
+
+/// The partitions in an offset file; none if it is malformed.
+// Kafka: CheckpointFile.CheckpointReadBuffer, which accepts a file that ends before the count.
+fn listed(text: &str) -> Option<Vec<(String, i32)>> {
+    let mut lines = text.lines();
+    if lines.next().is_some_and(|version| version != "0") {
+        return None;
+    }
+    let count: usize = lines.next().unwrap_or("0").parse().ok()?;
+    let entries = lines.map(|line| match line.split_whitespace().collect::<Vec<_>>()[..] {
+        [topic, partition, offset] if offset.parse::<i64>().is_ok() => {
+            Some((topic.to_owned(), partition.parse().ok()?))
+        }
+        _ => None,
+    });
+    entries.collect::<Option<Vec<_>>>().filter(|entries| entries.len() == count)
 }

@@ -15,7 +15,7 @@ mod refill;
 mod told;
 
 pub use identity::{Roles, Standing};
-pub use judge::{AtStart, Class, Judgement, Missing};
+pub use judge::{AtStart, Class, Judgement, Missing, registered};
 pub use known::{Known, Removed};
 pub use log_dir::{Found, LogDir, NoIdentity, TopicId, log_dirs};
 pub use name::{FolderName, Suffix};
@@ -23,7 +23,7 @@ pub use refill::{Cause, Refill};
 pub use told::missing;
 
 use crate::error::Place;
-use crate::problem::{Code, Problem, Problems};
+use crate::problem::{Code, Problem, Problems, Severity};
 use std::collections::BTreeMap;
 
 /// A log directory with all that is to be said of it.
@@ -128,6 +128,14 @@ pub fn survey(mut log_dirs: Vec<LogDir>, known: Option<&Known>, node: Option<i32
                 problems.push(
                     Problem::new(Code::MisnamedFile, Place::file(path.as_path()), words)
                         .kafka("refuses to start while it is there"),
+                );
+            }
+            for name in &dir.malformed {
+                problems.push(
+                    Problem::new(Code::BadSideFile, Place::file(dir.path.join(name)), format!("{name} is malformed"))
+                        .severity(Severity::Error)
+                        .kafka("treats the log directory as failed, which can stop the broker")
+                        .step(format!("move {name} away before the broker starts: Kafka writes a new one")),
                 );
             }
             for name in &dir.unexpected {

@@ -157,11 +157,14 @@ pub(super) fn folder(
                 .kafka(ASIDE)
         }
         Class::NoTopicId => {
+            let keep = wanted.as_ref().map(|id| format!("to keep its data, copy partition.metadata from another replica of this topic (id {id}) before the broker starts"));
             let guess = match wanted {
                 Some(id) => format!("; judging by its name, its topic id is probably {id}"),
                 None => String::new(),
             };
-            problem(Code::NoTopicId, format!("{} has no partition.metadata{guess}", found.name)).kafka(ASIDE)
+            let problem =
+                problem(Code::NoTopicId, format!("{} has no partition.metadata{guess}", found.name)).kafka(ASIDE);
+            keep.into_iter().fold(problem, Problem::step)
         }
         Class::BadTopicId => {
             let why = match &found.topic_id {

@@ -129,6 +129,7 @@ const RIGHT: &[(&str, &[(Severity, &str)])] = &[
     ),
     ("BR-38-identity-mismatch/node-1001", &[(Error, "identity-mismatch")]),
     ("BR-38-identity-mismatch/node-1001/disk-a", &[]),
+    ("BR-38-identity-mismatch/node-1003/disk-a", &[(Error, "identity-mismatch")]),
     // The metadata of a broker that has a replica, and no partition.
     ("RF-12-old-copy-beside-its-successors/one-left-behind/n1", &[]),
     ("BR-41-elr-and-min-isr/after-both", &[(Error, "under-min-isr"), (Error, "elr-min-isr")]),

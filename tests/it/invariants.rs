@@ -170,6 +170,9 @@ fn roles_and_directories_of_a_configuration_are_checked() {
         ("metadata.log.dir=/a/new", true),
         ("log.dirs=/a/d1", true),
         ("process.roles=controller", true),
+        ("controller.quorum.bootstrap.servers=localhost:19001", true),
+        ("listeners=A://:1", true),
+        ("listeners=A://:1\ncontroller.listener.names=C", false),
     ] {
         fs::write(&file, format!("{right}{line}")).unwrap();
         let parameters = Parameters { properties: ServerProperties::read(&file).ok(), ..Parameters::default() };
@@ -217,7 +220,9 @@ fn a_replica_is_missed_where_the_broker_last_had_it() {
             let replica =
                 ["d1", "d2"].map(|disk| node.join(disk).join("orders-0")).into_iter().find(|dir| dir.is_dir()).unwrap();
             fs::remove_dir_all(&replica).unwrap();
-            fs::write(replica.with_file_name("replication-offset-checkpoint"), listed).unwrap();
+            for name in ["replication", "recovery-point", "log-start"] {
+                fs::write(replica.with_file_name(format!("{name}-offset-checkpoint")), listed).unwrap();
+            }
         })
     };
     assert_eq!(codes(&without("0\n1\norders 0 5\n")), ["missing-replica"]);
@@ -261,4 +266,78 @@ fn one_piece_of_advice_does_not_undo_another() {
     let state = State::read(log);
     let without = Without::each_broker(EffectiveConfigs::of(state.image(), None));
     assert!(without[&5].is_harmful() && !without[&6].is_harmful());
+}
+
+/// The steps that `compare` gives for a changed copy of a cluster; none if it finds nothing.
+fn compared(from: &Path, change: impl Fn(&Path)) -> Option<String> {
+    let folder = tempfile::tempdir().unwrap();
+    copy_folder(from, folder.path());
+    change(folder.path());
+    let answer: serde_json::Value =
+        serde_json::from_str(&kraftlens(["compare", arg(folder.path()), "-o", "json"]).out).unwrap();
+    let cluster = &answer["clusters"][0];
+    (!cluster["severity"].is_null()).then(|| cluster["steps"].to_string())
+}
+
+/// NB-12 with a bad byte on the only node that has offsets 640 to 899. Started as it is, Kafka lost two topics.
+#[test]
+fn records_behind_damage_are_rescued_before_any_start() {
+    let carves = |node: &'static str| {
+        compared(&case("NB-12-an-empty-disk-beside-a-lagging-one"), |all| {
+            let file = all.join(node).join(METADATA).join("00000000000000000000.log");
+            let mut bytes = fs::read(&file).unwrap();
+            bytes[2000] ^= 0xff;
+            fs::write(file, bytes).unwrap();
+        })
+        .unwrap()
+        .contains("carve")
+    };
+    assert!(carves("controller-1") && !carves("controller-2"));
+}
+
+/// The voters are 3001 and 3002. The log of 3003 ends 46 offsets before that of the broker.
+#[test]
+fn restored_wiped_and_reformatted_voters_are_not_started() {
+    let sample = samples().join("kafka-4.4.0-dynamic");
+    let log = |all: &Path, id: i32| all.join(format!("controller-{id}")).join(METADATA);
+    let restored = |ids: &'static [i32]| {
+        compared(&sample, |all| {
+            for id in ids {
+                fs::remove_dir_all(log(all, *id)).unwrap();
+                copy_folder(&log(all, 3003), &log(all, *id));
+            }
+        })
+    };
+    assert!(restored(&[3001, 3002]).unwrap().contains("broker-1"));
+    assert_eq!(restored(&[3002]), None);
+    assert!(compared(&sample, |all| fs::remove_dir_all(log(all, 3002)).unwrap()).unwrap().contains("controller-3002"));
+    // BR-01 has a disk that was formatted with node 1 as the only voter.
+    let standalone = compared(&case("RF-11-last-election-on-one-node/stopped-in-turn"), |all| {
+        fs::remove_dir_all(all.join("n1").join(METADATA)).unwrap();
+        copy_folder(&case("BR-01-healthy-control-records/formatted"), &all.join("n1"));
+    });
+    assert!(standalone.unwrap().contains("--no-initial-controllers"));
+}
+
+#[test]
+fn a_zeroed_offset_file_stops_a_broker() {
+    let with = |text: &'static str| {
+        codes(&changed(&case("restarts/kafka-4.4.0/k1"), |node| {
+            fs::write(node.join("replication-offset-checkpoint"), text).unwrap()
+        }))
+    };
+    assert_eq!(with("\0\0\0\0"), ["bad-side-file"]);
+    assert_eq!(with(""), [""; 0]);
+}
+
+/// BR-19: metadata.version was raised to 3.8-IV0.
+#[test]
+fn the_level_is_checked_against_the_release() {
+    let with = |release: &str| {
+        let mut parameters = Parameters::default();
+        parameters.given.release = release.parse().ok();
+        codes(&diagnose(&open(&case("BR-19-level-raised-then-downgraded/a-as-reported")), &parameters))
+    };
+    assert_eq!(with("3.7"), ["unsupported-feature"]);
+    assert_eq!(with("3.8"), [""; 0]);
 }

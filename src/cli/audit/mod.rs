@@ -20,7 +20,7 @@ use crate::ids::Timestamp;
 use crate::image::State;
 use crate::kafka::releases::Release;
 use crate::log::Log;
-use crate::overview::{Comparison, Kin};
+use crate::overview::{Comparison, Kin, namesakes};
 use crate::page::{Page, Tone, test_for};
 use crate::preflight::Given;
 use crate::problem::Severity;
@@ -155,7 +155,7 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
         std::fs::write(path, baseline + "\n").map_err(io)?;
     }
     match args.format {
-        AuditFormat::Text => console.show(&page(&all, &clusters, args, common))?,
+        AuditFormat::Text => console.show(&page(&all, &clusters, comparison.as_ref(), args, common))?,
         AuditFormat::Json => json::print(&all, comparison.as_ref(), console)?,
         AuditFormat::Sarif => sarif::write(&all, console.out)?,
         AuditFormat::Junit => junit::write(&all, &parameters, args.fail_on, console.out)?,
@@ -178,8 +178,9 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
 /// How many causes are shown without `--all`.
 const SHOWN: usize = 10;
 
-fn page(all: &[Audited], clusters: &[Kin], args: &AuditArgs, common: &Common) -> Page {
+fn page(all: &[Audited], clusters: &[Kin], comparison: Option<&Comparison>, args: &AuditArgs, common: &Common) -> Page {
     let mut page = Page::default();
+    comparison.into_iter().flat_map(namesakes).for_each(|note| page.line(note, Tone::Notice));
     for Kin { copies, compared } in clusters {
         let copies: Vec<&Audited> = copies.iter().filter_map(|at| all.get(*at)).collect();
         let Some((newest, others)) = copies.split_first() else { continue };

@@ -272,6 +272,9 @@ impl<'a> Words<'a> {
         let feature = &*verdict.change.feature;
         let (from, to) = (Self::level(feature, verdict.from), Self::level(feature, verdict.change.level));
         match refusal {
+            Refusal::NoMetadataVersion if self.image.log().missing().is_some() => {
+                "metadata.version is unknown, because records are missing".to_owned()
+            }
             Refusal::NoMetadataVersion => "the cluster has no metadata.version yet".to_owned(),
             Refusal::Negative => format!("{feature} can't be below 0"),
             Refusal::Unsupported { who, range } => {
