@@ -1,8 +1,8 @@
 //! The one pass over a log: counts, applies, and records what was found.
 
 use super::conflict::{Conflict, place};
-use super::decode::{Alike, Item, Run};
 use super::observer::{Hears, Observer};
+use super::parallel::{Alike, Item, Run};
 use super::replay::{Replay, Transaction, TransactionEnd};
 use super::tally::{Tally, TypeTally};
 use super::unapplied::Unapplied;

@@ -7,7 +7,7 @@ use super::replay::{Replay, Transaction, TransactionEnd};
 use super::tally::Tally;
 use super::unapplied::Unapplied;
 use super::{Change, Image, Progress, Provenance};
-use super::{decode, root_cause};
+use super::{parallel, root_cause};
 use crate::log::Log;
 use crate::problem::{Code, Problems};
 use crate::record::Reading;
@@ -165,9 +165,9 @@ impl<'a, O: Observer> Pass<'a, O> {
         let mut take = |item| reader.item(item, replay);
         match hears {
             // What is decoded ahead takes memory, and whoever hears of it may keep little.
-            Hears::All => decode::walk(self.log, batches, false, &mut take),
-            Hears::Changes => decode::read(self.log, batches, false, &mut take),
-            Hears::Nothing => decode::read(self.log, batches, true, &mut take),
+            Hears::All => parallel::walk(self.log, batches, false, &mut take),
+            Hears::Changes => parallel::read(self.log, batches, false, &mut take),
+            Hears::Nothing => parallel::read(self.log, batches, true, &mut take),
         }
         replay.catch_up(reader);
     }
