@@ -3,6 +3,7 @@
 
 use super::jsonl::Repeats;
 use super::select::Selection;
+use crate::cli::pieces::while_printing;
 use crate::error::Place;
 use crate::ids::{Offset, Timestamp};
 use crate::image::Image;
@@ -20,7 +21,7 @@ use std::sync::Arc;
 
 /// Records that are written before they are printed, and bytes of them: names may be long.
 const AT_ONCE: usize = 1 << 12;
-const BYTES_AT_ONCE: u64 = 1 << 20;
+const BYTES_AT_ONCE: u64 = 1 << 19;
 /// Records that one thread writes at once.
 const CHUNK: usize = 1 << 8;
 
@@ -160,8 +161,31 @@ struct Walk<'w, 'l, 'o> {
     selection: &'w Selection,
     to: &'w mut Printer<'o>,
     walked: Walked,
-    /// Buffers that were printed, to be used again.
-    spare: Vec<String>,
+    buffers: Buffers,
+}
+
+/// Lines that wait to be printed. Their buffers are used again: new ones cost a page fault every few lines.
+#[derive(Default)]
+struct Buffers {
+    full: Vec<String>,
+    empty: Vec<String>,
+}
+
+impl Buffers {
+    fn spare(&mut self) -> String {
+        self.empty.pop().unwrap_or_default()
+    }
+
+    fn print(&mut self, out: &mut dyn Write) -> io::Result<()> {
+        for mut text in self.full.drain(..) {
+            out.write_all(text.as_bytes())?;
+            text.clear();
+            if text.capacity() <= CHUNK << 11 && self.empty.len() < 2 * AT_ONCE / CHUNK {
+                self.empty.push(text);
+            }
+        }
+        Ok(())
+    }
 }
 
 impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
@@ -179,7 +203,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
             selection,
             to,
             walked: Walked::default(),
-            spare: Vec::new(),
+            buffers: Buffers::default(),
         }
     }
 
@@ -240,6 +264,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
                 Err(fault) => {
                     self.records(batch, &some, &mut begun)?;
                     some.clear();
+                    self.buffers.print(self.to.out)?;
                     if batch.is_trusted() || (batch.counts() && !batch.is_cut()) {
                         self.walked.problems.push(batch.fault(&fault));
                     }
@@ -249,10 +274,11 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
                 }
             }
         }
-        self.records(batch, &some, &mut begun)
+        self.records(batch, &some, &mut begun)?;
+        self.buffers.print(self.to.out)
     }
 
-    /// Prints records of a batch, of which something may be printed already.
+    /// Writes records of a batch into buffers, and meanwhile prints the ones before them.
     fn records(&mut self, batch: &Batch<'l>, some: &[Framed], begun: &mut bool) -> io::Result<()> {
         let teller = Teller {
             form: &*self.to.form,
@@ -262,11 +288,14 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         };
         // Control records are few, and one thread shows them in their order.
         let told: Vec<Told> = match some.len() <= CHUNK || batch.header().is_control() {
-            true => vec![teller.tell(batch, some, self.spare.pop().unwrap_or_default())],
+            true => {
+                self.buffers.print(self.to.out)?;
+                vec![teller.tell(batch, some, self.buffers.spare())]
+            }
             false => {
-                self.spare.resize(some.len().div_ceil(CHUNK), String::new());
-                let chunks = some.par_chunks(CHUNK).zip(std::mem::take(&mut self.spare));
-                chunks.map(|(some, spare)| teller.tell(batch, some, spare)).collect()
+                let chunks: Vec<_> = some.chunks(CHUNK).map(|some| (some, self.buffers.spare())).collect();
+                let make = || chunks.into_par_iter().map(|(some, spare)| teller.tell(batch, some, spare)).collect();
+                while_printing(|| self.buffers.print(self.to.out), make)?
             }
         };
         for Told { parts, problems, shown, .. } in told {
@@ -278,13 +307,10 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
                     *begun = true;
                 }
                 match part {
-                    Part::Lines(mut lines) => {
-                        self.to.say(|form, out| form.before_lines(out))?;
-                        self.to.out.write_all(lines.as_bytes())?;
-                        lines.clear();
-                        lines.shrink_to(CHUNK << 11);
-                        self.spare.truncate(AT_ONCE / CHUNK);
-                        self.spare.push(lines);
+                    Part::Lines(lines) => {
+                        let mut before = String::new();
+                        self.to.form.before_lines(&mut before);
+                        self.buffers.full.extend([before, lines].into_iter().filter(|text| !text.is_empty()));
                     }
                     Part::Counted(offset, time) => self.to.form.count(offset, time),
                 }
