@@ -58,7 +58,7 @@ fn main() {
     let state = Arc::new(stop.state.clone());
     let tree = Tree::new(&state, Secrets::Masked);
     measure("complete a topic at the prompt", || tree.matching(&Node::TopicsBy(TopicsBy::Name), "team-07", 1000));
-    measure("first frame", || Rehearsal::new(Arc::clone(&state)).press(""));
+    measure("first frame, then the whole diagnosis", || Rehearsal::new(Arc::clone(&state)).press(""));
     let mut browser = Rehearsal::through_time(timeline, stop);
     browser.press(":partitions<Enter>");
     for filter in [

@@ -609,7 +609,7 @@ fn at_stake(best: usize, members: &[usize], copies: &[Copy<'_>]) -> Option<AtSta
     let is_damaged = members.iter().filter_map(|at| copies.get(*at)).any(|copy| copy.errors > 0);
     let is_stop = !is_damaged && Shutdown::of(best.log).is_some_and(|stop| stop.begin <= from);
     let matters = |record: &crate::log::Record<'_>| {
-        !(is_stop && DecodedRecord::of(best.log, record).record().is_some_and(|record| Shutdown::writes(&record)))
+        !(is_stop && DecodedRecord::of(best.log, record).record().is_some_and(|record| Shutdown::writes(record)))
     };
     let is_lost = !empty.is_empty() || changes(best.log, from).any(|record| matters(&record));
     is_lost.then(|| AtStake { from, to: best.kept.plus(-1), holders: holders.into_iter().collect(), without, empty })
