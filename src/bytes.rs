@@ -1,7 +1,7 @@
-//! A bounded cursor over bytes that may be anything: no read panics or goes past the end.
+//! A bounds-checked cursor over untrusted bytes: no read panics or goes past the end.
 //!
-//! Two kinds of varint meet in the same bytes: record frames use the signed (zigzag) one, metadata
-//! frames and flexible fields the unsigned one.
+//! The format mixes two kinds of varint: record frames use signed (zigzag) ones, metadata frames and flexible fields
+//! unsigned ones.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -9,48 +9,42 @@ use crate::ids::Uuid;
 use crate::text::counted;
 use std::fmt;
 
-/// Bytes that cannot be read as what they should be.
+/// A decoding error and its position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Malformed {
-    /// Where the unreadable thing begins, counted as the cursor counts.
+    /// The cursor position at which the invalid value starts.
     pub at: usize,
-    /// What is wrong there.
     pub what: Fault,
 }
 
-/// What is wrong with bytes.
+/// The kind of decoding error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Fault {
-    /// More bytes are announced than remain.
-    Short {
-        wanted: u64,
-        /// How many remain.
-        left: u64,
-    },
+    /// More bytes are needed than remain.
+    Short { wanted: u64, left: u64 },
     /// A varint with more bytes than its type allows.
     LongVarint,
     /// A varint beyond the range of what it represents.
     BigVarint(u32),
-    /// A length below what is possible.
+    /// A length below the valid range.
     BadLength(i64),
-    /// Null where none may be.
+    /// Null in a non-nullable field.
     Null,
     /// A string longer than 32767 bytes.
     LongString(u32),
-    /// A tagged field whose value does not fill its announced size.
+    /// A tagged field whose value does not match its declared size.
     TagSize {
         tag: u32,
-        /// Its announced size.
         size: u32,
         /// The bytes that its value took.
         used: u64,
     },
     /// A tagged field that this record version does not have.
     TagNotInVersion(u32),
-    /// Tags that do not rise.
+    /// Tags that are not in ascending order.
     TagOrder(u32),
-    /// A version of a nested struct that nobody knows.
+    /// An unknown version of a nested struct.
     Version(i16),
 }
 
@@ -87,7 +81,7 @@ pub type Read<T> = Result<T, Malformed>;
 #[derive(Clone, Copy, Debug)]
 pub struct Cursor<'a> {
     bytes: &'a [u8],
-    /// The end of them that is still to be read.
+    /// The unread suffix of `bytes`.
     rest: &'a [u8],
 }
 
@@ -97,13 +91,13 @@ impl<'a> Cursor<'a> {
         Self { bytes, rest: bytes }
     }
 
-    /// A cursor at a byte of a slice; at the end when the slice is shorter.
+    /// A cursor at position `at`, clamped to the end of the slice.
     #[inline]
     pub fn at(bytes: &'a [u8], at: usize) -> Self {
         Self { bytes, rest: bytes.get(at..).unwrap_or_default() }
     }
 
-    /// The byte it stands at, counted from the start of the slice.
+    /// The current byte position, from the start of the slice.
     #[inline]
     pub fn position(&self) -> usize {
         self.bytes.len().saturating_sub(self.rest.len())
@@ -119,7 +113,7 @@ impl<'a> Cursor<'a> {
         self.rest
     }
 
-    /// The bytes between a byte passed earlier and here.
+    /// The bytes from `start` up to the current position.
     #[inline]
     pub fn since(&self, start: usize) -> &'a [u8] {
         self.bytes.get(start..self.position()).unwrap_or_default()
@@ -140,7 +134,7 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    /// A fault at the byte it stands at.
+    /// Creates an error at the current position.
     #[inline]
     pub fn fault(&self, what: Fault) -> Malformed {
         Malformed { at: self.position(), what }
@@ -331,7 +325,7 @@ pub fn put_varlong(out: &mut Vec<u8>, value: i64) {
 
 /// CRC-32C (Castagnoli) of some bytes.
 pub fn crc32c(bytes: &[u8]) -> u32 {
-    /// A batch of a snapshot has up to 8 MiB. Its parts are checked side by side, which also maps their pages.
+    /// Snapshot batches reach 8 MiB. Checksumming their parts in parallel also faults in their pages.
     const PART: usize = 4 << 20;
     if bytes.len() <= PART {
         return crc32c::crc32c(bytes);
@@ -341,7 +335,7 @@ pub fn crc32c(bytes: &[u8]) -> u32 {
     crc32c::crc32c_combine(one, other, second.len())
 }
 
-/// CRC-32C of bytes that follow others, of which it was `before`.
+/// Extends the CRC-32C `before` with more bytes.
 pub fn crc32c_append(before: u32, bytes: &[u8]) -> u32 {
     crc32c::crc32c_append(before, bytes)
 }
@@ -386,7 +380,7 @@ mod tests {
         assert!(cursor.take(1).is_err());
     }
 
-    // The footer batch of format.md 2.5: its CRC covers the bytes from the attributes on.
+    // The standard check value of CRC-32C.
     #[test]
     fn crc_is_castagnoli() {
         assert_eq!(crc32c(b"123456789"), 0xe306_9283);

@@ -1,5 +1,5 @@
-//! Why reading cannot continue, always with the place. What is only recorded and read past is a
-//! [`Problem`](crate::problem::Problem) instead.
+//! Fatal errors and their locations. Anything that reading can continue past is a [`Problem`](crate::problem::Problem)
+//! instead.
 
 mod denied;
 
@@ -10,17 +10,17 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The result of everything that can fail permanently.
+/// The result of an operation that can fail with an [`Error`].
 pub type Result<T> = std::result::Result<T, Error>;
 
-/// Where something is: a file, a byte in it, an offset of the log, as far as they are known.
+/// A location: file, byte position and log offset, each optional.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Place {
-    /// The file, as the user named it or as it was found from there.
+    /// The path that the user gave, or one derived from it.
     pub file: Option<Arc<Path>>,
     /// The byte in the file.
     pub position: Option<Position>,
-    /// The offset in the log (in a checkpoint: inside the file).
+    /// The log offset, or the file-local offset in a snapshot.
     pub offset: Option<Offset>,
 }
 
@@ -43,8 +43,7 @@ impl Place {
     }
 }
 
-/// The parts that are known, in the form `file, byte 61, offset 7`. Names are escaped by whoever
-/// prints to a terminal.
+/// Formats the known parts as `file, byte 61, offset 7`. The caller must escape names for a terminal.
 impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut comma = "";
@@ -74,53 +73,52 @@ pub struct Error {
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum ErrorKind {
-    /// The operating system refused.
+    /// An I/O error.
     Io(std::io::Error),
-    /// The user who asks may not read it.
+    /// The current user lacks read permission.
     Denied(Denied),
-    /// The input is something else than a metadata log or snapshot.
+    /// The input is not a metadata log or snapshot.
     NotMetadata {
-        /// What it is, in words: "a producer state snapshot".
+        /// A description, such as "a producer state snapshot".
         what: String,
         /// What to open instead.
         hint: String,
     },
-    /// A directory holds no metadata directory near its top.
+    /// No metadata directory was found within the search depth.
     NoMetadata,
     /// Several metadata directories are available and the command takes one.
     SeveralMetadata {
         folders: Vec<PathBuf>,
-        /// Directories that the user who asks may not look into: more may be there.
+        /// Directories that the current user cannot list, which may contain more.
         closed: Vec<PathBuf>,
     },
-    /// Several copies that are not of one log, and the command reads one.
+    /// The command reads one log, but the copies found are not of the same log.
     Undecided {
-        /// In words, without a full stop.
+        /// The reason, without a full stop.
         why: String,
         /// Their metadata directories, each with what sets it apart.
         choices: Vec<(PathBuf, String)>,
     },
-    /// A record schema is not what the loader knows.
+    /// A record schema is invalid or unsupported.
     Schema(String),
-    /// A path of the node tree that names nothing.
+    /// A path does not exist in the tree.
     NoSuchNode(String),
-    /// Words of the command line that make no sense together.
+    /// Invalid or conflicting command-line arguments.
     Usage(String),
-    /// A moment before the earliest state that the files hold.
+    /// The requested offset or time precedes the earliest available state.
     OutOfReach(String),
-    /// The log was cut, or another is in its place, since it was read.
+    /// The log was truncated or replaced after it was read.
     Replaced,
-    /// Files went or were renamed while the directory was being read, more often than is tried.
+    /// Files were deleted or renamed during every attempt to read the directory.
     Unsteady,
 }
 
 impl Error {
-    /// An error at a place.
     pub fn new(kind: ErrorKind, place: Place) -> Self {
         Self { kind, place }
     }
 
-    /// An operating system error on a file that was to be read.
+    /// Wraps an I/O error from reading `path`.
     pub fn io(error: std::io::Error, path: &Path) -> Self {
         let kind = match Denied::of(&error, path) {
             Some(denied) => ErrorKind::Denied(denied),
@@ -129,7 +127,7 @@ impl Error {
         Self::new(kind, Place::file(path))
     }
 
-    /// What the user who asks may not read, when that is all.
+    /// Returns the details if this is a permission error.
     pub fn denied(&self) -> Option<&Denied> {
         match &self.kind {
             ErrorKind::Denied(denied) => Some(denied),
@@ -143,7 +141,7 @@ impl Error {
         self
     }
 
-    /// The same with another hint, if it is of a kind that has one.
+    /// Replaces the hint, if this kind of error has one.
     pub(crate) fn with_hint(mut self, other: String) -> Self {
         if let ErrorKind::NotMetadata { hint, .. } = &mut self.kind {
             *hint = other;
@@ -151,18 +149,16 @@ impl Error {
         self
     }
 
-    /// Whether there is nothing at a path.
+    /// Whether the error is that a path does not exist.
     #[cfg(feature = "cli")]
     pub(crate) fn is_nowhere(&self) -> bool {
         matches!(&self.kind, ErrorKind::Io(error) if error.kind() == std::io::ErrorKind::NotFound)
     }
 
-    /// What stopped the reader.
     pub fn kind(&self) -> &ErrorKind {
         &self.kind
     }
 
-    /// Where.
     pub fn place(&self) -> &Place {
         &self.place
     }

@@ -1,4 +1,4 @@
-//! Newtypes of the numbers that a metadata log is full of, so that none is treated as another.
+//! Newtypes that keep offsets, positions, epochs and ids from being mixed up.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -48,18 +48,18 @@ number!(
 );
 
 impl Offset {
-    /// The offset `delta` records further; stays at the end of the 64-bit range instead of wrapping.
+    /// Adds `delta`, saturating on overflow.
     pub fn plus(self, delta: i64) -> Self {
         Self(self.0.saturating_add(delta))
     }
 }
 
-/// A 16-byte id as Kafka's `org.apache.kafka.common.Uuid`: most significant byte first. Its own order is
-/// that of the bytes; Kafka's is [`Uuid::java_cmp`].
+/// A big-endian 16-byte id, like `org.apache.kafka.common.Uuid`. `Ord` compares bytes; for Kafka's order, use
+/// [`Uuid::java_cmp`].
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Uuid(pub [u8; 16]);
 
-// As one number: an array is hashed with its length, which takes twice as long.
+// Hash as one integer: an array also hashes its length, which takes twice as long.
 impl std::hash::Hash for Uuid {
     #[inline]
     fn hash<H: std::hash::Hasher>(&self, state: &mut H) {
@@ -70,7 +70,7 @@ impl std::hash::Hash for Uuid {
 impl Uuid {
     /// `DirectoryId.MIGRATING`, also `Uuid.ZERO_UUID`: no id at all.
     pub const ZERO: Self = Self([0; 16]);
-    /// `DirectoryId.UNASSIGNED`: a replica whose broker has not yet said where it is.
+    /// `DirectoryId.UNASSIGNED`: the broker has not yet reported the replica's directory.
     pub const UNASSIGNED: Self = Self::from_low(1);
     /// `DirectoryId.LOST`: a replica in a directory that its broker lost.
     pub const LOST: Self = Self::from_low(2);
@@ -87,7 +87,7 @@ impl Uuid {
         std::str::from_utf8(text).unwrap_or_default()
     }
 
-    /// The same as bytes.
+    /// Like [`Self::encode`], but only fills the buffer.
     #[inline]
     pub fn write(self, text: &mut [u8; 22]) {
         /// Two characters for each value of twelve bits.
@@ -106,7 +106,7 @@ impl Uuid {
         }
     }
 
-    /// Whether it is one of those that stand for no directory.
+    /// Whether the id is reserved, and so never identifies a real directory.
     // Kafka: DirectoryId.reserved, which compares the lower half as a signed number.
     pub fn is_reserved(&self) -> bool {
         let whole = i128::from_be_bytes(self.0);
@@ -161,7 +161,7 @@ impl std::str::FromStr for Uuid {
         let mut bytes = [0; 16];
         // A 22-character text decodes into an estimate of 18 bytes, so decode through a Vec.
         let decoded = base64::engine::general_purpose::URL_SAFE_NO_PAD
-            // Kafka: Uuid.fromString takes padding.
+            // Kafka: Uuid.fromString accepts padding.
             .decode(text.strip_suffix("==").unwrap_or(text))
             .map_err(|_| NotAUuid)?;
         if decoded.len() != bytes.len() {

@@ -1,5 +1,5 @@
-//! What Kafka's releases know: metadata.version levels, features, config definitions, names of codes;
-//! and the two decisions that everything above shares, what is secret and what marks a controller.
+//! Facts about Kafka releases: metadata.version levels, features, config definitions and code names. Also has two rules
+//! shared by all higher layers: what is secret, and when a controller is decommissioned.
 //!
 //! Facts only. None of these tables reads a log, and none is needed to read one: records are decoded
 //! by the version that each carries.

@@ -1,7 +1,7 @@
-//! Reads Apache Kafka KRaft metadata logs and snapshots, offline and without changing a byte.
+//! Reads Apache Kafka KRaft metadata logs and snapshots, offline and read-only.
 //!
-//! Data flows one way, from the bytes of a directory to the screens: each module imports only from
-//! the rows above its own (`docs/architecture.md`; a test holds it).
+//! Data flows one way, from the bytes on disk to the screen. Modules are arranged in rows and never import from a later
+//! row. `docs/architecture.md` describes this, and a test enforces it.
 
 // Row 1: places, ids, problems, text.
 pub mod error;
@@ -16,21 +16,21 @@ pub mod source;
 // Row 3: batches, files, directories.
 pub mod log;
 
-// Row 4: schemas and records.
+// Row 4: records (`schema` is in row 2).
 pub mod record;
 pub mod schema;
 
-// Row 5: what Kafka's releases know, and what is secret.
+// Row 5: facts about Kafka's releases, and what is secret.
 pub mod kafka;
 
-// Row 6: what records do.
+// Row 6: applying records.
 pub mod image;
 
-// What follows from a state; the objects of a cluster, and their fields.
+// Row 7: analyses of a state, and the object model.
 pub mod analysis;
 pub mod model;
 
-// Row 7: answers.
+// Row 8: command logic.
 pub mod activity;
 pub mod audit;
 pub mod carve;
@@ -42,27 +42,27 @@ pub mod log_dirs;
 pub mod preflight;
 pub mod verify;
 
-// Row 8: nodes and columns, and records as people read them.
+// Row 9: tree, table and record views.
 #[cfg(feature = "cli")]
 mod record_text;
 pub mod table;
 pub mod tree;
 
-// What is wrong, why, and what to do.
+// Row 10: what is wrong, why, and what to do.
 pub mod diagnosis;
 
-// Row 9: answers as people read them.
+// Rows 11 and 12: pages and the overview.
 #[cfg(feature = "cli")]
 mod overview;
 #[cfg(feature = "cli")]
 pub mod page;
 
-// Row 10: the only ones that print.
+// Row 13: the only modules that print.
 #[cfg(feature = "cli")]
 pub mod cli;
 #[cfg(feature = "tui")]
 pub mod tui;
 
-// What tests of the library share with those beside it calls it by name.
+// Code shared by unit and integration tests refers to the crate by name.
 #[cfg(test)]
 extern crate self as kraftlens;

@@ -1,5 +1,5 @@
-//! What is wrong or odd, recorded with its place while reading continues: damage of the bytes, records
-//! that cannot apply, and what audits find, all as one type with one kind of code.
+//! Problems, recorded with their location while reading continues. Damaged bytes, records that cannot be applied and
+//! audit results all share one type and one set of codes.
 
 mod code;
 mod help;
@@ -16,135 +16,129 @@ use serde::Serialize;
 use std::path::Path;
 
 named! {
-    /// How much a problem weighs.
+    /// How serious a problem is.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
     #[cfg_attr(test, derive(schemars::JsonSchema))]
     #[serde(rename_all = "lowercase")]
     pub enum Severity {
         /// Worth knowing, nothing to do.
         Info = "info",
-        /// Something is not understood, or lost that was never committed.
+        /// Something is not understood, or uncommitted data is lost.
         Warning = "warning",
         /// Bytes or state are wrong or lost.
         Error = "error",
     }
 }
 
-/// One thing that is wrong or odd. Text fields are plain words; names from the input inside them are
-/// raw, and whoever prints escapes them.
+/// Something wrong or unusual. Text fields are plain text and contain unescaped names from the input, so escape them
+/// when printing.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Problem {
-    /// Its kind.
     pub code: Code,
-    /// Its severity.
     pub severity: Severity,
-    /// Where it is.
     pub place: Place,
     /// One sentence: what is wrong.
     pub summary: String,
-    /// The expected value.
     pub expected: Option<String>,
-    /// What is there.
+    /// The actual value.
     pub found: Option<String>,
     pub lost: Option<Lost>,
-    /// What can be read in or after the place all the same, and is not applied.
+    /// Batches at or after this location that are readable but not applied.
     pub offered: Vec<Offered>,
-    /// What Kafka does with it at start, in words.
+    /// A description of what Kafka does about it at startup.
     pub kafka: Option<String>,
-    /// The other side of a conflict: place and what is there.
+    /// The location and description of the other side of a conflict.
     pub other: Option<(Place, String)>,
     /// For a record at which a controller stops: whether the rest would load without it.
     pub rest_loads: Option<bool>,
-    /// The damage that this follows from, and why, when it would not be there otherwise.
+    /// The location of the damage that caused this problem, and an explanation.
     pub because: Option<(Place, String)>,
-    /// The objects that it is true of.
+    /// The affected objects.
     pub evidence: Option<Evidence>,
-    /// What follows from it.
+    /// The effects on partitions.
     pub consequences: Vec<Consequence>,
-    /// What helps: what loses nothing comes first.
+    /// Suggested fixes, starting with those that lose no data.
     pub steps: Vec<Step>,
 }
 
-/// Partitions that a problem harms, counted.
+/// A count of the partitions that a problem affects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Consequence {
     /// In a word or two: `offline`.
     pub what: &'static str,
-    /// How many partitions.
     pub partitions: u64,
-    /// The first of them, where it is known.
+    /// The first affected partition, if known.
     pub first: Option<String>,
 }
 
-/// Something to do.
+/// A suggested action.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Step {
-    /// The condition under which it is right, where one copy of the metadata cannot tell.
+    /// The condition under which the step applies, if one copy of the metadata is not enough to decide.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub when: Option<&'static str>,
-    /// An order, or a sentence.
+    /// An instruction or a sentence.
     pub what: String,
 }
 
 impl Step {
     /// The rest of the quorum works: what this node lacks can be copied from it.
     pub const LED: &'static str = "the others have a leader";
-    /// Whoever starts now takes part in the election.
+    /// A node that starts now takes part in the election.
     pub const LEADERLESS: &'static str = "no leader yet";
     /// The step needs a leader, and there is none now.
     pub const ELECTED: &'static str = "once there is a leader";
-    /// What is not here is nowhere.
+    /// There is no other copy to recover from.
     pub const ALONE: &'static str = "this is the only copy";
 }
 
-/// The objects that a problem is true of: all are counted, the first are named.
+/// The objects that a problem affects. All are counted, but only the first few are listed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Evidence {
-    /// How many there are.
     pub count: u64,
-    /// The first of them.
+    /// The first few objects.
     pub objects: Vec<Witness>,
 }
 
-/// An object that a problem is true of. Names from the input inside it are raw.
+/// An object that a problem affects. Names from the input are not escaped.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Witness {
-    /// Its name for people: `partition orders-0`.
+    /// The display name, such as `partition orders-0`.
     pub object: String,
     /// Its node in the tree: `/image/topics/byName/orders/0`.
     pub path: String,
-    /// What is true of it.
+    /// What is wrong with the object.
     pub what: String,
-    /// The record that made it so.
+    /// The record that caused it.
     pub place: Place,
 }
 
-/// What a problem costs.
+/// The data lost to a problem.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lost {
-    /// How many records, when a header shows.
+    /// The number of records, if known.
     pub records: Option<u64>,
     /// First and last offset, when known.
     pub offsets: Option<(Offset, Offset)>,
     pub bytes: Option<u64>,
 }
 
-/// A batch, or the beginning of one, that can be read although no trusted length leads to it, or no
-/// CRC vouches for it. It is shown and never applied unasked.
+/// A complete or partial batch that is readable, but is not reachable through a trusted length or lacks a valid CRC. It
+/// is shown, but only applied on request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Offered {
     /// The byte in the file where it begins.
     pub position: Position,
-    /// How many bytes of it are there.
+    /// The number of bytes present.
     pub bytes: u64,
     /// Offsets of its first and last record that can be read.
     pub offsets: (Offset, Offset),
     /// Its leader epoch.
     pub epoch: Epoch,
-    /// How many of its records are whole.
+    /// The number of complete records.
     pub records: u64,
-    /// The stored CRC, when it is that of the bytes; none when it cannot be checked.
+    /// The stored CRC if it matches the bytes; `None` if it cannot be checked.
     pub crc: Option<u32>,
 }
 
@@ -152,14 +146,14 @@ impl Problem {
     /// How many offered batches one problem lists.
     pub const OFFERED: usize = 100;
 
-    /// That the user who asks may not read a file, which says nothing of Kafka.
+    /// Creates the problem for a file that the current user may not read. Kafka itself may be unaffected.
     pub fn denied(path: &Path, denied: &Denied) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let words = format!("{name} is not read: {denied}");
         Self::new(Code::NotPermitted, Place::file(path), words).step(Denied::ADVICE)
     }
 
-    /// A problem of this code, with the severity that the code has.
+    /// Creates a problem with the code's default severity.
     pub fn new(code: Code, place: Place, summary: impl Into<String>) -> Self {
         Self {
             code,
@@ -180,13 +174,13 @@ impl Problem {
         }
     }
 
-    /// With another severity than the code's.
+    /// Overrides the code's default severity.
     pub fn severity(mut self, severity: Severity) -> Self {
         self.severity = severity;
         self
     }
 
-    /// With the expected and the actual value.
+    /// Sets the expected and the actual value.
     pub fn values(mut self, expected: impl Into<String>, found: impl Into<String>) -> Self {
         self.expected = Some(expected.into());
         self.found = Some(found.into());
@@ -198,42 +192,42 @@ impl Problem {
         self
     }
 
-    /// With what can be read all the same, at most [`Problem::OFFERED`] of it.
+    /// Sets the readable but unapplied batches, keeping at most [`Problem::OFFERED`].
     pub fn offered(mut self, offered: impl IntoIterator<Item = Offered>) -> Self {
         self.offered = offered.into_iter().take(Self::OFFERED).collect();
         self
     }
 
-    /// With what Kafka does.
+    /// Sets what Kafka does.
     pub fn kafka(mut self, does: impl Into<String>) -> Self {
         self.kafka = Some(does.into());
         self
     }
 
-    /// With the damage that it follows from.
+    /// Sets the damage that caused this problem.
     pub fn because(mut self, place: Place, why: impl Into<String>) -> Self {
         self.because = Some((place, why.into()));
         self
     }
 
-    /// With the objects that it is true of.
+    /// Sets the affected objects.
     pub fn evidence(mut self, evidence: Evidence) -> Self {
         self.evidence = Some(evidence);
         self
     }
 
-    /// With something to do about it.
+    /// Adds a suggested action.
     pub fn step(self, what: impl Into<String>) -> Self {
         self.step_when(None, what)
     }
 
-    /// With something to do under a condition.
+    /// Adds a suggested action that applies under a condition.
     pub fn step_when(mut self, when: impl Into<Option<&'static str>>, what: impl Into<String>) -> Self {
         self.steps.push(Step { when: when.into(), what: what.into() });
         self
     }
 
-    /// What it takes of memory, roughly.
+    /// The approximate memory use in bytes.
     fn bytes(&self) -> usize {
         let texts = [&self.expected, &self.found, &self.kafka];
         let others = [&self.other, &self.because];
@@ -254,7 +248,7 @@ impl Problem {
             .saturating_add(self.offered.len().saturating_mul(size_of::<Offered>()))
     }
 
-    /// With the other side of the conflict.
+    /// Sets the other side of the conflict.
     pub fn against(mut self, place: Place, what: impl Into<String>) -> Self {
         self.other = Some((place, what.into()));
         self

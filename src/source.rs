@@ -1,7 +1,7 @@
-//! Owns every byte that was read: files, mapped or read, and what was decompressed from them.
+//! Owns all input bytes: mapped files, files read into memory, and decompressed data.
 //!
-//! Append-only, so that a slice once given out stays where it is while more files are opened and more
-//! batches decompressed, and everything above can hold handles of 8 bytes ([`RecordRef`]).
+//! It is append-only, so slices stay valid as more buffers are added, and higher layers can refer to records by 8-byte
+//! handles ([`RecordRef`]).
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -37,7 +37,7 @@ pub struct RecordRef(u64);
 impl RecordRef {
     const POSITION_BITS: u32 = 40;
 
-    /// A record at a byte of a buffer; nothing when either is beyond 2^24 buffers or 2^40 bytes.
+    /// Returns `None` unless the buffer id is below 2^24 and the position below 2^40.
     pub fn new(buffer: BufferId, position: Position) -> Option<Self> {
         (position.0 >> Self::POSITION_BITS == 0 && buffer.0 >> 24 == 0)
             .then_some(Self(u64::from(buffer.0) << Self::POSITION_BITS | position.0))
@@ -59,16 +59,16 @@ impl std::fmt::Debug for RecordRef {
     }
 }
 
-/// How files are brought in.
+/// How files are loaded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Opening {
-    /// Whether files above [`Opening::MAPPED_FROM`] are mapped. A mapped file that is cut short while
-    /// it is read ends the process with SIGBUS, through a private map too; reading it whole does not.
+    /// Whether to map files of at least [`Opening::MAPPED_FROM`] bytes. Truncating a mapped file kills the process with
+    /// SIGBUS, even with a private map; reading it into memory is safe.
     pub map: bool,
 }
 
 impl Opening {
-    /// Files from this many bytes on are mapped, smaller ones read: 1 MiB.
+    /// The minimum size of a mapped file: 1 MiB. Smaller files are read.
     pub const MAPPED_FROM: u64 = 1 << 20;
 }
 
@@ -124,15 +124,14 @@ impl std::fmt::Debug for Source {
 }
 
 impl Source {
-    /// A source with nothing in it.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Opens a file, for reading only and without any lock. Its length is taken once, here.
+    /// Opens a file read-only, without locking. Its length is read once, here.
     ///
     /// # Errors
-    /// When the operating system refuses, or the path is no regular file.
+    /// On an I/O error, or when the path is a directory or a device.
     pub fn open(&self, path: &Path, opening: Opening) -> Result<BufferId> {
         let bytes = read_or_map(path, opening).map_err(|e| Error::io(e, path))?;
         Ok(self.push(Buffer { bytes, file: Some(path.into()) }))
@@ -143,10 +142,10 @@ impl Source {
         self.push(Buffer { bytes: Bytes::Owned(bytes.into()), file })
     }
 
-    /// Makes an empty buffer for a file that will be read as it grows.
+    /// Creates an empty buffer for a file that will be read as it grows.
     ///
     /// # Errors
-    /// When the system does not set aside addresses for `least` bytes.
+    /// When address space for `least` bytes cannot be reserved.
     pub fn grow(&self, path: &Path, least: u64) -> Result<BufferId> {
         let least = usize::try_from(least).unwrap_or(usize::MAX);
         let most = usize::try_from(Self::GROWN_AT_MOST).unwrap_or(usize::MAX);
@@ -154,15 +153,14 @@ impl Source {
         Ok(self.push(Buffer { bytes: Bytes::Growing(growing), file: Some(path.into()) }))
     }
 
-    /// The size that Kafka lets a segment have: 2 GiB.
+    /// Kafka's maximum segment size: 2 GiB.
     const GROWN_AT_MOST: u64 = 2 << 30;
 
-    /// Adds up to `most` bytes to a buffer of [`Source::grow`]. `read` puts them into memory that nobody
-    /// else sees, and tells how many of them, from the first on, are to be in the buffer. Slices that were
-    /// given out stay as they are.
+    /// Appends up to `most` bytes to a buffer from [`Source::grow`]. `read` fills unpublished memory and returns how
+    /// many bytes to keep. Existing slices are unaffected.
     ///
     /// # Errors
-    /// Those of `read`; and when the buffer has no room for so many, or is of another kind.
+    /// When `read` fails, or the buffer lacks room or is not growable.
     pub fn add_to(
         &self,
         buffer: BufferId,
@@ -181,7 +179,7 @@ impl Source {
         BufferId(u32::try_from(self.buffers.push(buffer)).unwrap_or(u32::MAX))
     }
 
-    /// The bytes of a buffer; none for a buffer of another source.
+    /// The bytes of a buffer; empty for an unknown id.
     pub fn bytes(&self, buffer: BufferId) -> &[u8] {
         let buffer = self.buffers.get(buffer.0 as usize);
         buffer.map_or(&[], |buffer| &buffer.bytes)
@@ -221,10 +219,10 @@ fn read_or_map(path: &Path, opening: Opening) -> std::io::Result<Bytes> {
 /// The path that means standard input.
 pub(crate) const STDIN: &str = "-";
 
-/// How long a writer may take to come to a pipe.
+/// How long to wait for a writer to open a named pipe.
 const WAITS_FOR_WRITER: Duration = Duration::from_secs(2);
 
-/// Opens a file. A pipe with a name opens only when somebody writes to it, which may be never.
+/// Opens a file, with a timeout for named pipes, which block until there is a writer.
 fn open(path: &Path) -> std::io::Result<File> {
     if path == Path::new(STDIN) {
         #[cfg(unix)]
@@ -239,7 +237,7 @@ fn open(path: &Path) -> std::io::Result<File> {
     }
     let (opened, waits) = mpsc::channel();
     let path = path.to_owned();
-    // It ends with the process when nobody comes.
+    // If no writer appears, the thread blocks until the process exits.
     std::thread::spawn(move || opened.send(File::open(path)));
     waits.recv_timeout(WAITS_FOR_WRITER).unwrap_or_else(|_| {
         let what = "a pipe that nobody writes to";
@@ -247,7 +245,7 @@ fn open(path: &Path) -> std::io::Result<File> {
     })
 }
 
-/// What is read of a pipe, twice the size that Kafka lets a segment have: 2 GiB.
+/// The maximum read from a pipe: 2 GiB.
 const PIPED_AT_MOST: u64 = 2 << 30;
 
 #[cfg(unix)]
@@ -264,11 +262,10 @@ fn is_device(_: &std::fs::Metadata) -> bool {
 
 #[expect(unsafe_code, reason = "mapping is the one way to show a file as a slice")]
 fn map(file: &File) -> std::io::Result<memmap2::Mmap> {
-    // SAFETY: the risk taken is that another process changes the file while we look: bytes may then
-    // change under a slice, and a cut file ends the process with SIGBUS (the command installs a
-    // handler that says so). Kafka only appends to segments and never writes to finished
-    // snapshots; nothing above relies on bytes staying the same for memory safety, since every
-    // length is checked again wherever it is read.
+    // SAFETY: we accept the risk that another process modifies the file: bytes may then change under a slice, and
+    // truncation raises SIGBUS (the CLI installs a handler that reports it). Kafka only appends to segments and never
+    // writes to finished snapshots. Memory safety does not depend on stable contents, since every length is checked
+    // each time it is read.
     let map = unsafe { memmap2::Mmap::map(file) }?;
     Ok(map)
 }

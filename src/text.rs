@@ -1,7 +1,7 @@
-//! Values as text: Java's own forms where Kafka prints them, and forms for people and terminals.
+//! Text formatting: Java's formats where Kafka prints a value, and human-readable ones for terminals.
 //!
-//! Everything here is a `Display` over borrowed input or a pure function; nothing knows where the
-//! text goes. JSON strings are not escaped here: `serde_json` does that.
+//! Everything here is a `Display` wrapper or a pure function, independent of the output. JSON escaping is left to
+//! `serde_json`.
 
 #![deny(clippy::indexing_slicing)]
 

@@ -1,8 +1,6 @@
-//! How a log grows: what was written when, by type, how often snapshots and leaders come, and which nodes
-//! register again and again.
+//! Log activity over time: records by type, snapshots, elections, and nodes that keep re-registering.
 //!
-//! Only segments are looked at, and no image is needed: a snapshot is the outcome of growth, and says
-//! nothing of its pace.
+//! Reads only segments and needs no image: a snapshot shows the result of growth, not its rate.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -23,30 +21,30 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use steps::{Steps, add, shares};
 
-/// The batches of all segments, as far as they count, over time.
+/// Statistics over time for the valid batches of all segments.
 ///
-/// Times are those that leaders gave the batches. What a batch takes on disk, its header too, is shared by
-/// its records in proportion to their lengths, so that the bytes of all types make up those of all batches.
+/// Times are the leaders' batch timestamps. Each batch's size on disk, including its header, is divided among its
+/// records in proportion to their lengths, so the sizes per type add up to the total.
 #[derive(Clone, Debug)]
 pub struct Growth {
     /// The first and the last batch, by offset.
     pub span: Option<Span>,
     pub batches: u64,
-    /// What all records take on disk, by type.
+    /// Record counts and bytes on disk, by type.
     pub types: BTreeMap<Kind, TypeTally>,
-    /// Milliseconds that a step is long.
+    /// The length of a step, in milliseconds.
     pub step: i64,
-    /// Steps from the first batch to the last, at most 21, also those in which nothing was written.
+    /// At most 21 steps from the first batch to the last, including empty ones.
     pub steps: Vec<Step>,
-    /// When nobody wrote, see [`Silence`].
+    /// Periods without writes, see [`Silence`].
     pub silences: Vec<Silence>,
     /// Elections, in the order of the log.
     pub elections: Vec<Election>,
-    /// Snapshots of the directory by end offset; not what `format` wrote.
+    /// The directory's snapshots by end offset, excluding the one from `format`.
     pub snapshots: Vec<Snapshot>,
     /// Brokers and controllers that registered, by role and id.
     pub registrations: Vec<Registrations>,
-    /// Bytes of the first batch: they came before the time that is measured.
+    /// The size of the first batch, which precedes the measured period.
     first_bytes: u64,
 }
 
@@ -63,13 +61,15 @@ pub struct Span {
     pub to: Timestamp,
 }
 
-/// At least a minute without a batch, and ten times as long as is usual in the log, which has NoOp records:
-/// an active controller writes one every half a second when nothing happens, so that there was none.
+/// A period without an active controller, which would write a NoOp record every half second when idle.
+///
+/// Detected only in logs with NoOp records, as at least a minute without a batch. If such pauses are common, it must
+/// also be ten times the average interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Silence {
     /// The last offset before it.
     pub after: Offset,
-    /// The time of that.
+    /// The latest batch time before it.
     pub from: Timestamp,
     /// The time of the next batch.
     pub to: Timestamp,
@@ -93,9 +93,8 @@ pub struct Snapshot {
     pub end: Offset,
     /// The epoch of that record.
     pub epoch: Epoch,
-    /// Its size.
     pub bytes: u64,
-    /// When that record was written, as far as the log still has it.
+    /// When that record was written, if it is still in the log.
     pub time: Option<Timestamp>,
 }
 
@@ -104,7 +103,7 @@ impl Growth {
     const UNUSUAL: i64 = 10;
     const DAY: i128 = 86_400_000;
 
-    /// Counts what a log holds, up to the moment that it was opened for.
+    /// Collects the statistics up to the offset or time at which the log was opened.
     pub fn of(log: &Log) -> Self {
         let counted = || {
             log.batches().filter(|batch| {
@@ -138,7 +137,7 @@ impl Growth {
                 }
                 Some(_) => {}
             }
-            // The clock of a new leader may be behind that of the last.
+            // A new leader's clock may be behind the previous leader's.
             let latest = before.map_or(time, |(_, latest)| latest.max(time));
             before = Some((last, latest));
             growth.batches = growth.batches.saturating_add(1);
@@ -162,7 +161,7 @@ impl Growth {
         growth
     }
 
-    /// Takes in what records say of leaders and nodes.
+    /// Collects the elections and registrations in a batch.
     fn look(&mut self, batch: &Batch<'_>, register: &mut Register) {
         let header = batch.header();
         for record in batch.records().map_while(Result::ok) {
@@ -179,7 +178,7 @@ impl Growth {
                 }
                 continue;
             }
-            // Nothing else is worth being read.
+            // Decode only registrations.
             if !Frame::parse(value).is_ok_and(|frame| register.wants(frame.api_key)) {
                 continue;
             }
@@ -200,7 +199,7 @@ impl Growth {
         }
     }
 
-    /// What all batches take on disk.
+    /// The total size of the batches on disk.
     pub fn bytes(&self) -> u64 {
         TypeTally::of_all(&self.types).bytes
     }
@@ -232,8 +231,8 @@ impl Growth {
         silent.fold(to.0.saturating_sub(from.0), i64::saturating_sub).max(0)
     }
 
-    /// Bytes that a day adds at the pace of the log so far, silences left out; nothing when less than a minute was
-    /// written, which may have been a start.
+    /// The average growth in bytes per day, excluding silences. `None` for less than a minute of activity, which may be
+    /// just a startup.
     pub fn bytes_a_day(&self) -> Option<u64> {
         let written = i128::from(self.written());
         let bytes = i128::from(self.bytes().saturating_sub(self.first_bytes));
@@ -243,7 +242,7 @@ impl Growth {
         u64::try_from(bytes.saturating_mul(Self::DAY).checked_div(written)?).ok()
     }
 
-    /// The nodes that register again and again.
+    /// The nodes that keep re-registering.
     pub fn flapping(&self) -> impl Iterator<Item = (&Registrations, Flapping)> {
         let all = self.registrations.iter();
         all.filter_map(|node| Some((node, node.flapping()?)))

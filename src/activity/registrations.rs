@@ -1,4 +1,4 @@
-//! Who registered when, and who does so again and again.
+//! Tracks node registrations and detects flapping.
 
 use crate::ids::{Offset, Timestamp, Uuid};
 use crate::log::Record;
@@ -23,9 +23,9 @@ pub struct Registrations {
     pub role: Role,
     /// `node.id`.
     pub id: i32,
-    /// In the order of the log, at least one.
+    /// In log order; never empty.
     pub all: Vec<Registration>,
-    /// The processes that registered, in the order in which they came.
+    /// The processes that registered, in order of first appearance.
     pub processes: Vec<Process>,
 }
 
@@ -34,14 +34,13 @@ pub struct Registration {
     pub offset: Offset,
     /// When it was written.
     pub time: Timestamp,
-    /// Whose it was, as a place in [`Registrations::processes`].
+    /// An index into [`Registrations::processes`].
     pub process: usize,
 }
 
-/// A process: each start of a node makes an incarnation id of its own.
+/// One run of a node. Each start generates a new incarnation id.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Process {
-    /// The incarnation id.
     pub incarnation: Uuid,
     /// The host of the first endpoint of its first registration. Raw.
     pub host: Option<String>,
@@ -49,19 +48,19 @@ pub struct Process {
     pub times: u64,
 }
 
-/// A node that registers again and again, or as several processes that take turns.
+/// A node that keeps re-registering, or whose id several processes use in turn.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Flapping {
     /// How many registrations followed the first one.
     pub again: u64,
     pub first: Registration,
     pub last: Registration,
-    /// How often a process registered again after another one had: two processes have one id.
+    /// How often an earlier process registered again after another one, which means that they share a node id.
     pub returns: u64,
 }
 
 impl Flapping {
-    /// Registrations a minute after the first one; nothing when no time passed.
+    /// Re-registrations per minute; `None` if no time passed.
     pub fn per_minute(&self) -> Option<f64> {
         let passed = self.last.time.0.saturating_sub(self.first.time.0);
         (passed > 0).then(|| self.again as f64 * 60_000.0 / passed as f64)
@@ -69,13 +68,13 @@ impl Flapping {
 }
 
 impl Registrations {
-    /// Registrations that follow each other within ten minutes belong together: a node that is restarted
-    /// for an upgrade or a new setting comes a few times, and not again for long.
+    /// Registrations at most ten minutes apart form a run. Restarts for an upgrade or config change cause only short
+    /// runs.
     const TOGETHER: i64 = 600_000;
-    /// How often a node has to come again in such a run to flap.
+    /// The number of re-registrations in a run that counts as flapping.
     const OFTEN: u64 = 5;
 
-    /// The longest run of registrations that a sound node does not make; nothing of a sound node.
+    /// The longest abnormal run of registrations; `None` for a healthy node.
     pub fn flapping(&self) -> Option<Flapping> {
         let near = |a: &Registration, b: &Registration| b.time.0.saturating_sub(a.time.0) <= Self::TOGETHER;
         let runs = self.all.chunk_by(near).map(run);
@@ -83,7 +82,7 @@ impl Registrations {
             .flatten()
             .filter(|run| run.again >= Self::OFTEN || run.returns > 0)
             .max_by_key(|run| (run.again, std::cmp::Reverse(run.first.offset)));
-        // Processes may take turns at a pace of hours.
+        // Processes may alternate hours apart.
         run.or_else(|| self::run(&self.all).filter(|all| all.returns > 0))
     }
 }

@@ -9,46 +9,46 @@ use crate::record::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The run of brokers that leave at the end of a log, where none came back after them.
+/// A run of brokers leaving at the end of a log, with none coming back up afterwards.
 ///
-/// A cluster that is shut down writes the same records as one that fails: brokers are fenced, and partitions lose
-/// their leaders. So what these records did says nothing of how the cluster was; all others do. What only befalls a
-/// cluster that continues is no part of the run, and it begins after that: a broker that crashed while others served,
-/// one that registered, or one that was unregistered after it had left.
+/// A shutdown writes the same records as an outage: brokers are fenced and partitions lose their leaders. So these
+/// records, unlike all others, say nothing about cluster health. The run begins after the last event that implies a
+/// running cluster: a broker that crashed while others served, one that registered, or one that was unregistered after
+/// leaving.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shutdown {
-    /// The place in the log of the batch with which it begins.
+    /// The index of its first batch in the log.
     pub batch: usize,
-    /// The first record of that batch.
+    /// The base offset of that batch.
     pub begin: Offset,
-    /// The record with which the last broker left, or with which the first registered again.
+    /// The offset at which the last broker left, or the first one registered again.
     pub offset: Offset,
     /// When that was written.
     pub time: Timestamp,
-    /// Who left, by id.
+    /// The brokers that left, by id.
     pub brokers: BTreeMap<i32, Leaves>,
     /// Milliseconds that the log continued after the last one had left.
     pub after: i64,
-    /// Whether partitions got leaders later: a controller continued, and brokers that were up.
+    /// Whether partition leaders were elected later, which shows that a controller and some brokers kept running.
     pub went_on: bool,
 }
 
 /// How a broker leaves.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Leaves {
-    /// It had announced its shutdown.
+    /// Whether it had entered controlled shutdown.
     pub announced: bool,
     /// It has registered again since, but does not serve clients yet.
     pub starting: bool,
 }
 
-/// What a record says of a broker.
+/// A broker lifecycle event or partition election.
 #[derive(Clone, Copy)]
 enum Event {
     Announces(i32),
     Fenced {
         id: i32,
-        /// Whether it had announced that it would leave.
+        /// Whether it had entered controlled shutdown.
         announced: bool,
     },
     Registers(i32),
@@ -57,40 +57,40 @@ enum Event {
         /// Whether it had left shortly before.
         had_left: bool,
     },
-    /// It serves clients.
+    /// A broker was unfenced.
     Up,
     /// A partition got a leader.
     Elected,
 }
 
-/// An event, and where the log has it.
+/// An event and its position in the log.
 struct Seen {
     event: Event,
-    /// The place of its batch.
+    /// The index of its batch.
     place: usize,
     offset: Offset,
     time: Timestamp,
-    /// Milliseconds that the log continued behind it. Time in which nobody was there to write does not count.
+    /// Milliseconds that the log continued after it, excluding time without an active controller.
     after: i64,
 }
 
 impl Shutdown {
-    /// Between two brokers that leave together, at most 5 minutes pass.
+    /// The maximum gap between brokers leaving in one shutdown: 5 minutes.
     const TOGETHER: i64 = 300_000;
     /// Brokers that are killed together are fenced within a minute.
     const KILLED: i64 = 60_000;
     /// A controller elects leaders at once when it fences a broker.
     const AT_ONCE: i64 = 10_000;
-    /// Without a record for a minute, nobody was there to write one.
+    /// A minute without a record means that no controller was active.
     const SILENT: i64 = 60_000;
-    /// How far back one looks for the last broker that left: half a day of an idle cluster.
+    /// How many batches to search backwards: about half a day of an idle cluster.
     const LOOKED_AT: usize = 100_000;
 
-    /// Looks for one at the end of a log.
+    /// Detects a shutdown at the end of a log.
     pub fn of(log: &Log) -> Option<Self> {
         let (seen, elected) = last_events(log);
         let mut run: Option<Self> = None;
-        // The last that announced its shutdown, the last that was killed, and the first that registered after them.
+        // The last controlled shutdown, the last killed broker, and the first registration after them.
         let (mut announces, mut killed, mut registers) = (None::<&Seen>, None::<&Seen>, None::<&Seen>);
         for one in &seen {
             let is_later = |other: Option<&Seen>| other.is_some_and(|other| other.place > one.place);
@@ -147,7 +147,7 @@ impl Shutdown {
         Some(run)
     }
 
-    /// Whether a record may be one that it wrote, where it is in the run.
+    /// Whether a record within the run could have been caused by the shutdown.
     pub fn writes(record: &MetadataRecord<'_>) -> bool {
         match record {
             MetadataRecord::RegisterBroker(r) => r.fenced,
@@ -158,8 +158,7 @@ impl Shutdown {
         }
     }
 
-    /// Whether it took the whole cluster, as `before` has that: no broker is left, or no majority that could write
-    /// any more.
+    /// Whether it stopped the whole cluster in `before`: no broker is left, or no majority of the voters.
     pub fn is_whole(&self, before: &Image) -> bool {
         let brokers = before.cluster().brokers();
         let mut up = brokers.values().filter(|broker| !broker.fenced && !broker.in_controlled_shutdown).peekable();
@@ -169,48 +168,49 @@ impl Shutdown {
         if up.all(|broker| self.brokers.contains_key(&broker.id)) {
             return self.is_end();
         }
-        // Whoever registers, or gets a partition, has a controller to do so with.
+        // A registration or election implies an active controller.
         if self.went_on || self.is_over() {
             return false;
         }
-        // A node that is both leaves as both, and one that was down before had no vote.
+        // A combined node also leaves as a voter, and one that was already down had no vote.
         let voters = before.quorum().voter_ids();
         let is_left = |id: &i32| !self.brokers.contains_key(id) && !brokers.get(id).is_some_and(|broker| broker.fenced);
         let left = voters.iter().filter(|voter| is_left(&voter.0)).count();
         !voters.is_empty() && left.saturating_mul(2) <= voters.len() && self.after <= Self::TOGETHER
     }
 
-    /// Whether the log ends with it: when brokers die and controllers continue, that is an outage.
+    /// Whether the log ends soon after, or the shutdown was controlled. Brokers dying while controllers continue is an
+    /// outage.
     pub fn is_end(&self) -> bool {
         self.after <= Self::TOGETHER || self.is_in_order()
     }
 
-    /// Whether controllers ran on for long without a broker.
+    /// Whether the controllers kept running long after the last broker left.
     pub fn left_controllers(&self) -> bool {
         self.after > Self::TOGETHER
     }
 
-    /// Whether it began before the snapshot of the log: the state before it is not on the way to the end then.
+    /// Whether it began before the end of the snapshot, so that replay never passes through the state before it.
     pub fn is_in_checkpoint(&self, log: &Log) -> bool {
         self.begin < log.apply_from()
     }
 
-    /// Whether all announced that they would go.
+    /// Whether all brokers did a controlled shutdown.
     pub fn is_in_order(&self) -> bool {
         self.brokers.values().all(|broker| broker.announced)
     }
 
-    /// Whether some have registered again.
+    /// Whether any broker has registered again.
     pub fn is_over(&self) -> bool {
         self.brokers.values().any(|broker| broker.starting)
     }
 }
 
-/// What happened to brokers since one came up, the last event first, as long as at most some minutes are between those
-/// that leave; and when a partition got a leader after them.
+/// Returns the broker events since the last unfencing, newest first, stopping at a gap of more than `TOGETHER`. Also
+/// returns when a partition got a leader after them.
 fn last_events(log: &Log) -> (Vec<Seen>, Option<Timestamp>) {
     let (mut seen, mut elected) = (Vec::new(), None);
-    // The batch behind, how long the log continued, and how long after the last event.
+    // The following batch, the time to the end of the log, and that time for the most recently visited event.
     let mut behind: Option<Batch<'_>> = None;
     let (mut passed, mut last, mut no_ops) = (0i64, None::<i64>, false);
     'log: for place in (0..log.batch_count()).rev().take(Shutdown::LOOKED_AT) {
@@ -245,7 +245,7 @@ fn last_events(log: &Log) -> (Vec<Seen>, Option<Timestamp>) {
             seen.push(Seen { event, place, offset, time, after: passed });
         }
     }
-    // Who announced and left before is known from the first on.
+    // `announced` and `had_left` depend on earlier events, so fill them in oldest first.
     let (mut announcing, mut leaving) = (BTreeSet::new(), BTreeSet::new());
     for one in seen.iter_mut().rev() {
         match &mut one.event {
@@ -264,8 +264,8 @@ fn last_events(log: &Log) -> (Vec<Seen>, Option<Timestamp>) {
     (seen, elected)
 }
 
-/// The first of the batches with which a controller fences a broker. What becomes of its partitions it writes before that,
-/// and in batches of their own when they are many.
+/// The index of the first batch of a fencing. The controller writes the partition changes first, in separate batches if
+/// there are many.
 fn first_of_fencing(log: &Log, last: usize) -> usize {
     let time = |batch: &Batch<'_>| batch.header().max_timestamp.0;
     let Some(fences) = log.batch(last).as_ref().map(time) else { return last };
@@ -278,8 +278,8 @@ fn first_of_fencing(log: &Log, last: usize) -> usize {
     before.take_while(|place| log.batch(*place).is_some_and(|batch| is_part(&batch))).last().unwrap_or(last)
 }
 
-/// What the records of a batch say of brokers, and of leaders where `elections` are wanted; `no_ops` when there is a
-/// record that says nothing at all.
+/// Returns the broker events in a batch, plus partition elections if `elections` is set. Sets `no_ops` if it sees a
+/// NoOp record.
 fn events(batch: &Batch<'_>, no_ops: &mut bool, elections: bool) -> Vec<(Offset, Event)> {
     const OF_BROKERS: [i16; 5] = [
         RegisterBrokerRecord::API_KEY,

@@ -1,4 +1,4 @@
-//! Steps of time, and what was written in each.
+//! Time buckets (steps), and what was written in each.
 
 use super::Span;
 use crate::ids::Timestamp;
@@ -14,22 +14,22 @@ pub enum Kind {
     Metadata(i16),
     /// A control record by its type.
     Control(i16),
-    /// A record that does not tell its type.
+    /// A record whose type cannot be read.
     Unknown,
 }
 
-/// What was written in a step of time.
+/// What was written in one time bucket.
 #[derive(Clone, Debug, Default)]
 pub struct Step {
     /// When it begins.
     pub from: Timestamp,
     pub batches: u64,
-    /// What records take on disk, by type.
+    /// Record counts and bytes on disk, by type.
     pub types: BTreeMap<Kind, TypeTally>,
 }
 
 impl Step {
-    /// What its batches take on disk.
+    /// The total size of the batches on disk.
     pub fn bytes(&self) -> u64 {
         TypeTally::of_all(&self.types).bytes
     }
@@ -40,15 +40,15 @@ impl Step {
     }
 }
 
-/// Lengths that people count in, in seconds: up to a quarter of a year.
+/// Round step lengths in seconds, up to 90 days.
 const LENGTHS: [i64; 18] = [
     1, 5, 10, 30, 60, 300, 600, 1800, 3600, 10_800, 21_600, 43_200, 86_400, 172_800, 604_800, 1_209_600, 2_592_000,
     7_776_000,
 ];
-/// How many steps a span has at most, parts of one at its ends not counted.
+/// The maximum number of steps per span, not counting partial steps at the ends.
 const MOST: i64 = 20;
 
-/// Steps of equal length that cover a span. They begin where their length divides the time since 1970.
+/// Steps of equal length that cover a span, aligned to the Unix epoch.
 pub(super) struct Steps {
     length: i64,
     steps: Vec<Step>,
@@ -76,7 +76,7 @@ impl Steps {
         self.length
     }
 
-    /// The step of a time inside the span.
+    /// The step that contains `time`, which must be within the span.
     pub(super) fn at(&mut self, time: Timestamp) -> Option<&mut Step> {
         let after = self.steps.partition_point(|step| step.from <= time);
         self.steps.get_mut(after.checked_sub(1)?)
@@ -87,7 +87,7 @@ impl Steps {
     }
 }
 
-/// Shares what a batch takes on disk among the types of its records.
+/// Divides a batch's size on disk among its record types.
 pub(super) fn shares(batch: &Batch<'_>) -> BTreeMap<Kind, TypeTally> {
     let header = batch.header();
     let mut types: BTreeMap<Kind, TypeTally> = BTreeMap::new();
@@ -109,7 +109,7 @@ pub(super) fn shares(batch: &Batch<'_>) -> BTreeMap<Kind, TypeTally> {
     let (mut seen, mut given) = (0u64, 0u64);
     for tally in types.values_mut() {
         seen = seen.saturating_add(tally.bytes);
-        // What was given up to here is the share of all up to here, so that nothing is lost to rounding.
+        // Use cumulative shares so that no bytes are lost to rounding.
         let share = u128::from(on_disk).saturating_mul(seen.into());
         let up_to = share.checked_div(all.into()).unwrap_or(on_disk.into());
         let up_to = u64::try_from(up_to).unwrap_or(on_disk);
@@ -119,7 +119,7 @@ pub(super) fn shares(batch: &Batch<'_>) -> BTreeMap<Kind, TypeTally> {
     types
 }
 
-/// Adds what one batch has to what others have.
+/// Adds one batch's shares to the totals.
 pub(super) fn add(all: &mut BTreeMap<Kind, TypeTally>, shares: &BTreeMap<Kind, TypeTally>) {
     for (kind, tally) in shares {
         let sum = all.entry(*kind).or_default();

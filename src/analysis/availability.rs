@@ -1,4 +1,4 @@
-//! How available partitions are: counts of one pass, and the min.insync.replicas that each is held to.
+//! Partition availability: counts gathered in one pass, and each partition's effective min.insync.replicas.
 
 use super::{ConfigSource, EffectiveConfigs};
 use crate::image::{Configs, Image, Partition, Resource, Topic};
@@ -7,11 +7,11 @@ use serde::Serialize;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
-/// The config, of one name at all levels.
+/// The config key, which is the same for topics and brokers.
 pub const MIN_ISR: &str = "min.insync.replicas";
 
-/// The min.insync.replicas that each partition is held to, as far as the log shows.
-// Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig, asked by the leader as for its metric.
+/// The effective min.insync.replicas of each partition, as far as the log shows.
+// Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig, evaluated on the leader, as for its metric.
 #[derive(Debug)]
 pub struct MinIsr<'a> {
     image: &'a Image,
@@ -21,12 +21,12 @@ pub struct MinIsr<'a> {
 }
 
 impl<'a> MinIsr<'a> {
-    /// Reads what brokers and the cluster set.
+    /// Reads the per-broker values and the cluster default.
     pub fn of(image: &'a Image) -> Self {
         Self::with(EffectiveConfigs::of(image, None))
     }
 
-    /// The same, also with what a configuration file sets.
+    /// Like `of`, but `configs` may include a configuration file.
     pub fn with(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image();
         let of_leader = |id| {
@@ -40,7 +40,7 @@ impl<'a> MinIsr<'a> {
         for (resource, configs) in image.configs().iter() {
             match ConfigResourceType(resource.kind) {
                 ConfigResourceType::TOPIC => of_topics |= configs.contains_key(MIN_ISR),
-                // A broker may be gone and its configs not.
+                // A broker's configs can outlive its registration.
                 ConfigResourceType::BROKER => {
                     if let Ok(id) = resource.name.parse() {
                         of_leaders.entry(id).or_insert_with(|| of_leader(id));
@@ -52,7 +52,7 @@ impl<'a> MinIsr<'a> {
         Self { image, of_topics, of_leaders, otherwise: of_leader(-1) }
     }
 
-    /// What a topic sets for its partitions.
+    /// The topic's own override, if any.
     pub fn of_topic(&self, topic: &Topic) -> Option<i32> {
         if !self.of_topics {
             return None;
@@ -63,7 +63,7 @@ impl<'a> MinIsr<'a> {
         number(&self.image.config_value(at)?)
     }
 
-    /// The value for a partition of a topic whose own setting is known, and where it comes from.
+    /// Returns the effective value and its source, given the topic's override and the partition's leader.
     pub fn resolve(&self, of_topic: Option<i32>, leader: i32) -> (i32, ConfigSource) {
         match of_topic {
             Some(value) => (value, ConfigSource::Topic),
@@ -77,12 +77,12 @@ impl<'a> MinIsr<'a> {
     }
 }
 
-/// A value that Kafka's type of this config reads.
+/// Parses the value as Kafka parses an INT config.
 fn number(text: &str) -> Option<i32> {
     text.trim().parse().ok()
 }
 
-/// Partitions by what is to be said of them. One partition may count several times.
+/// Partition counts by condition. One partition can be in several counts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -92,23 +92,22 @@ pub struct PartitionCounts {
     pub offline: u64,
     /// Led by a broker that is fenced or not registered.
     pub leader_not_live: u64,
-    /// With fewer in-sync replicas than replicas, those being added left out.
+    /// With fewer in-sync replicas than replicas, not counting replicas being added.
     // Kafka: TopicCommand --under-replicated-partitions.
     pub under_replicated: u64,
     /// Without a leader, or with fewer in-sync replicas than min.insync.replicas.
     // Kafka: TopicCommand --under-min-isr-partitions.
     pub under_min_isr: u64,
-    /// With just as many in-sync replicas as min.insync.replicas.
+    /// With exactly min.insync.replicas in-sync replicas.
     pub at_min_isr: u64,
     /// Not led by their first replica, leaderless ones included.
     pub not_preferred_leader: u64,
-    /// Being reassigned.
     pub reassigning: u64,
-    /// Whose leader of an unclean election still recovers.
+    /// With a leader that is still recovering from an unclean election.
     pub recovering: u64,
     /// With eligible leader replicas outside the ISR, or last known ones.
     pub with_elr: u64,
-    /// By where their min.insync.replicas comes from.
+    /// Counts by the source of min.insync.replicas.
     pub min_isr_sources: BTreeMap<ConfigSource, u64>,
 }
 

@@ -1,4 +1,4 @@
-//! What a node takes a config for: every place where it may be set, the strongest first.
+//! Effective configs: resolves a key through all its sources, highest precedence first.
 
 use crate::image::{Image, Resource};
 use crate::kafka::codes::ConfigResourceType;
@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 named! {
-    /// Where a config is set, the strongest first.
+    /// Where a config is set, highest precedence first.
     // Kafka: ConfigEntry.ConfigSource.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum ConfigSource {
@@ -21,17 +21,17 @@ named! {
         Broker = "broker",
         /// The dynamic default of all brokers.
         ClusterDefault = "cluster-default",
-        /// What the broker reported of its configuration file.
+        /// A static config that the broker reported from its configuration file.
         BrokerStatic = "broker-static",
-        /// A configuration file that was given beside the log.
+        /// A configuration file supplied along with the log.
         File = "file",
-        /// Nowhere: Kafka's default.
+        /// Not set anywhere, so Kafka's default applies.
         Default = "default",
     }
 }
 
 impl ConfigSource {
-    /// What it is, in words: "the topic".
+    /// A description for messages, such as "the topic".
     pub fn words(self) -> &'static str {
         match self {
             Self::Topic => "the topic",
@@ -50,21 +50,20 @@ impl Serialize for ConfigSource {
     }
 }
 
-/// A value at one of the places where a config may be set.
+/// A config value from one source.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setting {
-    /// The place.
     pub source: ConfigSource,
-    /// The key that is set there: for a topic's config it may be the brokers' key for its default.
+    /// The key used at that source. For a topic config, this may be the broker-level synonym.
     pub key: String,
-    /// The value, in the unit of the key that was asked for; none for null.
+    /// The value, in the unit of the requested key; `None` for null.
     pub value: Option<String>,
-    /// The record that says so, if one does.
+    /// The record that set the value, if any.
     pub record: Option<RecordRef>,
 }
 
 impl Setting {
-    /// Whether brokers leave out this dynamic config, so that the next place counts.
+    /// Whether brokers ignore this dynamic config and fall back to the next source.
     fn is_ignored(&self) -> bool {
         let for_all = match self.source {
             ConfigSource::Broker => false,
@@ -77,7 +76,7 @@ impl Setting {
     }
 }
 
-/// The configs of an image as its nodes take them: of every list the first setting counts.
+/// Resolves an image's configs as its nodes do. In each returned list, the first setting is the effective one.
 #[derive(Clone, Copy, Debug)]
 pub struct EffectiveConfigs<'a> {
     image: &'a Image,
@@ -85,7 +84,7 @@ pub struct EffectiveConfigs<'a> {
 }
 
 impl<'a> EffectiveConfigs<'a> {
-    /// Those of an image. `file` substitutes for the configuration file of brokers that report none.
+    /// `file` substitutes for the configuration file of brokers that report none.
     pub fn of(image: &'a Image, file: Option<&'a ServerProperties>) -> Self {
         Self { image, file }
     }
@@ -94,15 +93,15 @@ impl<'a> EffectiveConfigs<'a> {
         self.image
     }
 
-    /// Whether the configuration file of a node is known: it reported what is in it, or a file was given.
+    /// Whether a node's static configs are known, because it reported them or a file was supplied.
     pub fn knows_file(&self, node: i32) -> bool {
         let registration = self.image.cluster().brokers().get(&node);
         let record = registration.and_then(|broker| self.image.records().broker(broker.registration));
         self.file.is_some() || record.is_some_and(|read| read.static_configs.present().is_some())
     }
 
-    /// Every place where a config of a broker is set, with Kafka's default last if there is one. What the broker
-    /// ignores is left out.
+    /// Returns all settings of a broker config, ending with Kafka's default if there is one. Omits settings that the
+    /// broker ignores.
     pub fn of_broker(&self, broker: i32, key: &str) -> Vec<Setting> {
         let mut found = self.of_node(broker, &[(key, 1)]);
         found.retain(|setting| !setting.is_ignored());
@@ -110,7 +109,7 @@ impl<'a> EffectiveConfigs<'a> {
         found
     }
 
-    /// What holds for a broker, of each key that is set at any place.
+    /// Returns the effective setting of every key that the log sets for a broker, statically or dynamically.
     pub fn set_for_broker(&self, broker: i32) -> BTreeMap<Arc<str>, Setting> {
         let mut found = BTreeMap::new();
         let registration = self.image.cluster().brokers().get(&broker);
@@ -126,7 +125,7 @@ impl<'a> EffectiveConfigs<'a> {
                 record,
             });
         }
-        // The stronger place comes later and replaces.
+        // Later sources have higher precedence and overwrite earlier ones.
         let id = broker.to_string();
         for (source, name) in [(ConfigSource::ClusterDefault, ""), (ConfigSource::Broker, &id)] {
             let resource = Resource { kind: ConfigResourceType::BROKER.0, name: name.into() };
@@ -140,7 +139,7 @@ impl<'a> EffectiveConfigs<'a> {
         found
     }
 
-    /// Every place where a config of a topic is set, as this broker has it.
+    /// Returns all settings of a topic config, as seen by this broker.
     // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig.
     pub fn of_topic(&self, topic: &str, broker: i32, key: &str) -> Vec<Setting> {
         let own = self.dynamic(ConfigSource::Topic, topic, key, 1);
@@ -149,7 +148,7 @@ impl<'a> EffectiveConfigs<'a> {
         found
     }
 
-    /// The same for a topic that sets nothing itself.
+    /// Like `of_topic`, for a topic without an override.
     pub fn of_any_topic(&self, broker: i32, key: &str) -> Vec<Setting> {
         let definition = configs::config(Scope::Topic, key);
         let synonyms: Vec<(&str, i64)> = definition
@@ -158,13 +157,13 @@ impl<'a> EffectiveConfigs<'a> {
             .map(|&synonym| (synonym, factor(synonym, key)))
             .collect();
         let mut found = self.of_node(broker, &synonyms);
-        // A null of a broker says nothing to its topics.
+        // Topics do not inherit a null broker value.
         found.retain(|setting| setting.value.is_some());
         found.extend(default(ConfigResourceType::TOPIC, key));
         found
     }
 
-    /// Where a node has any of these keys; their values are to be multiplied.
+    /// Returns a node's settings for any of `keys`, each value multiplied by its key's factor.
     fn of_node(&self, broker: i32, keys: &[(&str, i64)]) -> Vec<Setting> {
         let name = broker.to_string();
         let dynamic = |source, name: &str| {
@@ -190,7 +189,7 @@ impl<'a> EffectiveConfigs<'a> {
         Some(Setting { source, key: key.to_owned(), value: Some(times(&value, factor)), record: Some(record) })
     }
 
-    /// What the configuration file of a broker says: the reported one, else the given one.
+    /// Looks in the static configs that the broker reported, or in the supplied file if it reported none.
     fn in_file(&self, broker: i32, keys: &[(&str, i64)]) -> Option<Setting> {
         let registration = self.image.cluster().brokers().get(&broker);
         let record = registration.map(|broker| broker.registration);
@@ -235,7 +234,7 @@ fn default(resource: ConfigResourceType, key: &str) -> Option<Setting> {
     })
 }
 
-/// How many units of a topic's key are in one of the broker's.
+/// The factor that converts the unit of the broker key to that of the topic key.
 // Kafka: ServerTopicConfigSynonyms and ConfigSynonym.
 fn factor(broker_key: &str, topic_key: &str) -> i64 {
     match broker_key.rsplit('.').next() {
@@ -245,7 +244,7 @@ fn factor(broker_key: &str, topic_key: &str) -> i64 {
     }
 }
 
-/// A number times a factor; what is no number stays as it is. Below 0 represents no limit.
+/// Multiplies a numeric value. Non-numeric values and negative ones (no limit) are not scaled.
 // Kafka: AbstractKafkaConfig.logRetentionTimeMillis.
 fn times(value: &str, factor: i64) -> String {
     let number = value.trim().parse::<i64>().ok().filter(|_| factor != 1);

@@ -1,30 +1,30 @@
-//! Who may lead a partition.
+//! Leader election candidates of a partition.
 
 use super::Among;
 use crate::image::PartitionView;
 
-/// The replicas of a partition by whether they may lead it, each list in the order of the replicas.
+/// A partition's replicas grouped by eligibility for leadership. Each list is in replica order.
 // Kafka: PartitionChangeBuilder.electAnyLeader and isValidNewLeader.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Candidates {
-    /// Those that have all records and are active: a controller elects the first of them.
+    /// Active replicas with all records. The controller elects the first one.
     pub ready: Vec<i32>,
-    /// Those that have all records and are not active: one that comes back may lead.
+    /// Inactive replicas with all records. Any of them can lead once it is back.
     pub awaited: Vec<i32>,
-    /// Who led last, when nobody is known to have all records.
+    /// The last known leader, if no replica is known to have all records.
     pub last_known: Option<i32>,
-    /// Those that are active and lack records: to elect one is an unclean election.
+    /// Active replicas that may lack records. Electing one is an unclean election.
     pub unclean: Vec<i32>,
 }
 
 impl Candidates {
-    /// Sorts the replicas of a partition. `active` says whether a broker is neither fenced nor in
-    /// controlled shutdown, `elr` whether eligible leader replicas are in force.
+    /// Classifies the replicas of a partition. `active` says whether a broker is neither fenced nor in controlled
+    /// shutdown, `elr` whether eligible leader replicas are enabled.
     pub fn of(view: &PartitionView<'_>, elr: bool, active: impl Fn(i32) -> bool) -> Self {
         Self::without(view, elr, active, |_| false)
     }
 
-    /// The same once some replicas are gone, which makes them leave the ISR.
+    /// Like `of`, but assumes that the `gone` replicas have left the ISR.
     pub fn without(
         view: &PartitionView<'_>,
         elr: bool,
@@ -33,7 +33,7 @@ impl Candidates {
     ) -> Self {
         let mut all = Self::default();
         let (in_sync, eligible) = (Among::of(view.isr), Among::of(view.elr));
-        // The ELR counts when the ISR is empty, and those that left the ISR are in it then.
+        // The ELR is used once the ISR is empty, and then includes the replicas that left the ISR.
         let some_stay = view.isr.iter().any(|id| !gone(id));
         for id in view.replicas.iter() {
             let complete = match some_stay {
@@ -47,7 +47,7 @@ impl Candidates {
                 (false, false) => {}
             }
         }
-        // Kafka: PartitionChangeBuilder.canElectLastKnownLeader: of several none is the last leader.
+        // Kafka: PartitionChangeBuilder.canElectLastKnownLeader requires exactly one entry.
         if elr && view.isr.is_empty() && view.elr.is_empty() && view.last_known_elr.len() == 1 {
             all.last_known = view.last_known_elr.first();
         }

@@ -1,4 +1,4 @@
-//! Topic configs with a value at which brokers stop when they start.
+//! Topic configs whose values prevent brokers from starting.
 
 use crate::image::{Image, Resource};
 use crate::kafka::codes::ConfigResourceType;
@@ -7,26 +7,27 @@ use crate::source::RecordRef;
 use std::borrow::Cow;
 use std::sync::Arc;
 
-/// A config of a topic that a broker of the newest release refuses.
+/// A topic config that a broker of the newest release rejects.
 #[derive(Clone, Debug)]
 pub struct RefusedConfig<'a> {
     /// The topic.
     pub resource: &'a Resource,
     pub key: &'a Arc<str>,
-    /// Its value, as it is.
+    /// The raw value.
     pub value: Cow<'a, str>,
     /// The ConfigRecord.
     pub record: RecordRef,
-    /// What is allowed, in words.
+    /// A description of the allowed values.
     pub why: String,
 }
 
 impl Image {
-    /// The configs that keep every broker of the newest release from starting: it reads those of all topics.
+    /// Returns the configs that prevent every broker of the newest release from starting. A broker reads the configs of
+    /// all topics at startup.
     // Kafka: BrokerMetadataPublisher.initializeManagers, LogManager.fetchTopicConfigOverrides.
     pub fn refused_topic_configs(&self) -> impl Iterator<Item = RefusedConfig<'_>> {
         let topics = self.configs().iter().filter(|(resource, _)| {
-            // Configs of a topic that is gone are not read.
+            // Configs of deleted topics are not read.
             resource.kind == ConfigResourceType::TOPIC.0 && self.topics().by_name(&resource.name).is_some()
         });
         let all = topics.flat_map(|(resource, configs)| configs.iter().map(move |c| (resource, c)));

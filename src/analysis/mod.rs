@@ -1,4 +1,4 @@
-//! What follows from a state: the configs in force, how available partitions are, and who may lead them.
+//! Facts derived from an image: effective configs, partition availability and leader candidates.
 
 #![deny(clippy::indexing_slicing)]
 

@@ -1,13 +1,13 @@
-//! Whether brokers are in a list of a partition.
+//! Membership tests on a partition's broker lists.
 
 use crate::record::Array;
 use std::collections::HashSet;
 
-/// Up to this many ids a list is walked for each question, which is faster than anything else.
+/// Up to this many ids, a linear search is fastest.
 const SHORT: usize = 32;
 
-/// A list of brokers that is asked for ids. Replicas are few; a list as only a hostile log has it is
-/// hashed, so that two of them are never compared with each other one by one.
+/// A broker list prepared for lookups. Real lists are short. The long ones of a hostile log are hashed, so comparing
+/// two lists never takes quadratic time.
 #[derive(Debug)]
 pub struct Among<'a> {
     list: Array<'a, i32>,
@@ -15,13 +15,12 @@ pub struct Among<'a> {
 }
 
 impl<'a> Among<'a> {
-    /// Of a list.
     #[inline(always)]
     pub fn of(list: Array<'a, i32>) -> Self {
         Self { list, long: (list.len() > SHORT).then(|| list.iter().collect()) }
     }
 
-    /// Whether an id stands in it.
+    /// Whether the list contains `id`.
     #[inline(always)]
     pub fn has(&self, id: i32) -> bool {
         match &self.long {
@@ -30,20 +29,20 @@ impl<'a> Among<'a> {
         }
     }
 
-    /// Whether all ids of another list stand in it.
+    /// Whether the list contains all of `others`.
     #[inline(always)]
     pub fn has_all(&self, others: Array<'_, i32>) -> bool {
         others.iter().all(|id| self.has(id))
     }
 }
 
-/// Whether an id comes twice in a list.
+/// Whether the list contains a duplicate id.
 pub fn repeats(list: Array<'_, i32>) -> bool {
     if list.len() > SHORT {
         let mut seen = HashSet::new();
         return list.iter().any(|id| !seen.insert(id));
     }
-    // Ids that differ in their last six bits differ.
+    // Fast path: ids that differ in their low six bits cannot be duplicates.
     let mut seen = 0u64;
     let may_repeat = list.iter().any(|id| {
         let before = seen;

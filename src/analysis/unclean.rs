@@ -1,4 +1,4 @@
-//! Whether a controller elects a leader that lacks records when none is left that has them all.
+//! Whether the controller holds an unclean election when no replica with all records is left.
 
 use super::{ConfigSource, EffectiveConfigs};
 use crate::image::{Configs, Image, Resource, Topic};
@@ -6,13 +6,13 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels::METADATA_VERSION;
 use std::sync::Arc;
 
-/// The config, of one name at all levels.
+/// The config key, which is the same for topics and brokers.
 const ENABLE: &str = "unclean.leader.election.enable";
 
-/// The newest level that 3.9 knows. Releases before it leave the config to the brokers, which take no part.
+/// The newest level that 3.9 knows. Earlier releases leave this config to the brokers, which do not elect leaders.
 const OBEYED_FROM: i16 = 21;
 
-/// The topics for which a controller elects such leaders.
+/// The topics for which unclean leader election is enabled.
 // Kafka: ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic.
 #[derive(Debug)]
 pub struct UncleanElections<'a> {
@@ -23,7 +23,7 @@ pub struct UncleanElections<'a> {
 }
 
 impl<'a> UncleanElections<'a> {
-    /// Reads what the active controller takes for its own: it is the one that decides.
+    /// Resolves the config for the active controller, which makes the decision.
     pub fn with(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image();
         let leader = image.quorum().leaders().last();
@@ -38,13 +38,13 @@ impl<'a> UncleanElections<'a> {
         }
     }
 
-    /// Whether they are let in for a topic.
+    /// Whether unclean elections are enabled for a topic.
     pub fn of_topic(&self, topic: &Topic) -> bool {
         self.obeyed && self.set_by_topic(topic).unwrap_or(self.otherwise)
     }
 
-    /// Whether it is known for a topic. It is not where nothing sets it but perhaps the configuration file of
-    /// the controllers, which no log has.
+    /// Whether the setting is known for a topic. It is unknown if it depends on the controllers' configuration file,
+    /// which is not in the log.
     pub fn is_known(&self, topic: &Topic) -> bool {
         !self.obeyed || self.told || self.set_by_topic(topic).is_some()
     }

@@ -1,7 +1,7 @@
-//! ACLs sorted by what they guard, and which of them another one makes needless.
+//! ACLs sorted by resource pattern, and detection of redundant ones.
 //!
-//! A cluster may have hundreds of thousands: each is compared with those alone that guard the same, found
-//! by their names, and never against all.
+//! A cluster may have hundreds of thousands, so each ACL is compared only with those that cover the same resources,
+//! which are looked up by name.
 
 use crate::ids::Uuid;
 use crate::image::Image;
@@ -19,25 +19,24 @@ pub struct Acl<'a> {
     pub record: RecordRef,
     /// The kind of resource.
     pub resource: AclResourceType,
-    /// The name of the resource, or how it begins.
+    /// The resource name or prefix.
     pub name: Text<'a>,
     /// How the name is matched.
     pub pattern: AclPatternType,
-    /// Who: `User:alice`.
+    /// For example `User:alice`.
     pub principal: Text<'a>,
-    /// From where: an address, `*` for anywhere.
+    /// The client address, or `*` for any host.
     pub host: Text<'a>,
     pub operation: Operation,
-    /// Whether that is allowed or denied.
     pub permission: Permission,
 }
 
-/// The name of every resource of a kind, every user and every host.
+/// The wildcard for resource names, users and hosts.
 const ANY: &[u8] = b"*";
 const EVERYONE: &[u8] = b"User:*";
 
 impl Acl<'_> {
-    /// What it says: "allows User:alice to READ topic orders".
+    /// Describes the ACL: "allows User:alice READ on topic orders".
     pub fn words(&self) -> String {
         let says = match self.permission {
             Permission::ALLOW => "allows",
@@ -48,7 +47,7 @@ impl Acl<'_> {
         format!("{says} {} {operation} on {}", self.whose(), self.guarded())
     }
 
-    /// Whom it is for: "User:alice", "everyone from 10.0.0.1".
+    /// Describes the principal and host: "User:alice", "everyone from 10.0.0.1".
     fn whose(&self) -> String {
         let who = match self.principal.bytes() {
             EVERYONE => "everyone".into(),
@@ -60,7 +59,7 @@ impl Acl<'_> {
         }
     }
 
-    /// Whether it is for all whom another one is for.
+    /// Whether its principal and host cover those of `other`.
     #[cfg(feature = "cli")]
     fn is_for_all_of(&self, other: &Self) -> bool {
         (self.principal == other.principal || self.principal.bytes() == EVERYONE)
@@ -78,7 +77,7 @@ impl Acl<'_> {
             }
     }
 
-    /// What it guards: "topic orders", "every topic", "topics that begin with pay".
+    /// Describes the resource pattern: "topic orders", "every topic", "topics that begin with pay".
     pub fn guarded(&self) -> String {
         let kind = self.resource.readable().to_string();
         let kind = kind.to_lowercase().replace('_', " ");
@@ -92,17 +91,17 @@ impl Acl<'_> {
         }
     }
 
-    /// Whether it holds for every resource of its kind.
+    /// Whether it applies to every resource of its type.
     pub fn is_of_all(&self) -> bool {
         self.pattern == AclPatternType::LITERAL && self.name.bytes() == ANY
     }
 
-    /// Whether it holds for every user, wherever they come from.
+    /// Whether it applies to every user on every host.
     pub fn is_for_everyone(&self) -> bool {
         self.principal.bytes() == EVERYONE && self.host.bytes() == ANY
     }
 
-    /// By what it guards, prefixes before what they may cover.
+    /// Sort key of the resource pattern. A prefix sorts before the names it covers.
     fn guards(&self) -> (i8, Text<'_>, std::cmp::Reverse<i8>) {
         let pattern = std::cmp::Reverse(self.pattern.0);
         (self.resource.0, self.name, pattern)
@@ -113,25 +112,25 @@ impl Acl<'_> {
         (self.principal, self.host, operation, permission)
     }
 
-    /// Whether another one says the same.
+    /// Whether the two ACLs are equal apart from id and record.
     pub fn says_the_same(&self, other: &Self) -> bool {
         self.guards() == other.guards() && self.rest() == other.rest()
     }
 }
 
-/// All ACLs, by what they guard, for whom, and then by age.
+/// All ACLs, sorted by resource pattern, principal, host, operation, permission and age.
 #[derive(Clone, Debug, Default)]
 pub struct Acls<'a>(Vec<Acl<'a>>);
 
-/// That an ACL changes nothing, or next to nothing.
+/// An ACL that has little or no effect.
 #[derive(Clone, Copy, Debug)]
 pub struct Needless<'a, 'l> {
     pub acl: &'l Acl<'a>,
-    /// The one that decides before it, or as it does.
+    /// The ACL that overrides or covers it.
     pub by: &'l Acl<'a>,
 }
 
-/// How many prefixes of a name are looked at: as many as a topic's name has characters.
+/// The maximum number of prefixes checked per name: the length limit of a topic name.
 const DEEP: usize = 249;
 
 impl<'a> Acls<'a> {
@@ -160,13 +159,12 @@ impl<'a> Acls<'a> {
         Self(all)
     }
 
-    /// All of them.
     pub fn iter(&self) -> std::slice::Iter<'_, Acl<'a>> {
         self.0.iter()
     }
 
-    /// Who may do something with a resource: "User:alice", "everyone but User:bob".
-    // Kafka: StandardAuthorizerData.findResult: what denies comes first.
+    /// Lists who may perform `operation` on a resource: "User:alice", "everyone but not User:bob".
+    // Kafka: StandardAuthorizerData.findResult: DENY takes precedence.
     #[cfg(feature = "cli")]
     pub(crate) fn who_may(&self, operation: Operation, resource: AclResourceType, name: &str) -> Vec<String> {
         let is_about = |acl: &&Acl<'a>| {
@@ -194,7 +192,7 @@ impl<'a> Acls<'a> {
         who
     }
 
-    /// Those that say what an older one says, each with that one.
+    /// Returns the ACLs that duplicate an older one, each paired with the original.
     pub fn duplicates(&self) -> impl Iterator<Item = Needless<'a, '_>> {
         let groups = self.0.chunk_by(Acl::says_the_same);
         groups.flat_map(|same| {
@@ -207,11 +205,11 @@ impl<'a> Acls<'a> {
         })
     }
 
-    /// Those that change nothing because of a wider one, or of one that denies.
+    /// Returns the ACLs that have no effect because of a wider ACL or a DENY.
     pub fn shadowed(&self) -> Vec<Needless<'a, '_>> {
         let index = Index::of(&self.0);
         let mut found = Vec::new();
-        // The prefixes of the present name, the shortest first.
+        // The prefixes of the current name, shortest first.
         let mut prefixes: Vec<&Acl<'a>> = Vec::new();
         for group in self.0.chunk_by(|a, b| a.guards() == b.guards()) {
             let Some(first) = group.first() else {
@@ -241,21 +239,21 @@ impl<'a> Acls<'a> {
     }
 }
 
-/// What an ACL guards: kind, pattern and name.
+/// A resource pattern: resource type, pattern type and name.
 type Guard<'a> = (i8, i8, Text<'a>);
 
 fn guard<'a>(acl: &Acl<'a>) -> Guard<'a> {
     (acl.resource.0, acl.pattern.0, acl.name)
 }
 
-/// ACLs by all that they say, with short numbers for texts.
+/// ACLs indexed by all their fields, with strings interned.
 struct Index<'a, 'l> {
     guards: HashMap<Guard<'a>, u32>,
     words: HashMap<Text<'a>, u32>,
     acls: HashMap<(u32, u32, u32, i8, i8), &'l Acl<'a>>,
 }
 
-/// The number of what is there, or a new one.
+/// Interns a key and returns its number.
 fn number<K: std::hash::Hash + Eq>(numbers: &mut HashMap<K, u32>, of: K) -> u32 {
     let next = u32::try_from(numbers.len()).unwrap_or(u32::MAX);
     *numbers.entry(of).or_insert(next)
@@ -274,8 +272,7 @@ impl<'a, 'l> Index<'a, 'l> {
         index
     }
 
-    /// One that decides all that an ACL says, among those that guard any of these. One that denies is
-    /// named before one that allows, as Kafka asks.
+    /// Finds an ACL on one of `guards` that fully covers `acl`. Like Kafka, checks DENY before ALLOW.
     fn wider(&self, acl: &Acl<'a>, guards: &[Guard<'a>]) -> Option<&'l Acl<'a>> {
         let either = |own: Text<'a>, any: &'static [u8]| {
             let any = Text::new(any);
@@ -305,9 +302,9 @@ impl<'a, 'l> Index<'a, 'l> {
     }
 }
 
-/// The operations of ACLs with a permission that decide what an ACL says.
-// Kafka: StandardAuthorizerData.findResult: what denies comes first, and to be allowed to read, write,
-// delete or alter is to be allowed to describe.
+/// The operations with which an ACL of `permission` overrides or covers `acl`.
+// Kafka: StandardAuthorizerData.findResult: DENY takes precedence, and allowing READ, WRITE, DELETE or ALTER implies
+// DESCRIBE.
 fn deciding(acl: &Acl<'_>, permission: Permission) -> &'static [Operation] {
     use Operation as O;
     macro_rules! or_all {

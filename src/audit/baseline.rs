@@ -6,17 +6,17 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-/// What was accepted, by code.
+/// Accepted problems by code.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Baseline(BTreeMap<String, Accepted>);
 
-/// What was accepted of one code.
+/// The accepted problems of one code.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(super) struct Accepted {
-    /// Nodes of objects; for what was found in bytes, the place.
+    /// Tree paths of the objects, or locations for read problems.
     pub(super) objects: BTreeSet<String>,
-    /// Where there were more than are named: any are accepted, as long as there are no more than this.
+    /// Set if there were too many objects to list: any objects are then accepted, up to this count.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) up_to: Option<u64>,
 }
@@ -28,7 +28,7 @@ struct Document {
     accepted: BTreeMap<String, Accepted>,
 }
 
-/// Text that is no baseline, and why.
+/// The error for an invalid baseline.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NotABaseline(String);
 
@@ -45,7 +45,7 @@ impl Baseline {
     /// How many objects of one problem are accepted by name.
     pub const NAMED: usize = 10_000;
 
-    /// Accepts all that audits found. One with [`Baseline::NAMED`] objects a problem shows enough for it.
+    /// Accepts everything the audits found. They should list up to [`Baseline::NAMED`] objects per problem.
     pub fn of<'a>(audits: impl IntoIterator<Item = &'a Audit>) -> Self {
         let mut all = Self::default();
         for audit in audits {
@@ -78,10 +78,10 @@ impl Baseline {
         }
     }
 
-    /// Reads the JSON of [`Baseline::to_json`].
+    /// Parses the JSON written by [`Baseline::to_json`].
     ///
     /// # Errors
-    /// When it is something else, or of a later version.
+    /// If the text is not a baseline, or has an unsupported version.
     pub fn parse(text: &str) -> Result<Self, NotABaseline> {
         let document: Document = serde_json::from_str(text).map_err(|error| NotABaseline(error.to_string()))?;
         if document.version != Self::VERSION {
@@ -91,20 +91,19 @@ impl Baseline {
         Ok(Self(document.accepted))
     }
 
-    /// As JSON, in a stable order.
+    /// Serializes to JSON, in a stable order.
     ///
     /// # Errors
-    /// None that can happen: all keys are text.
+    /// Never in practice: all keys are strings.
     pub fn to_json(&self) -> serde_json::Result<String> {
         serde_json::to_string_pretty(&Document { version: Self::VERSION, accepted: self.0.clone() })
     }
 
-    /// What was accepted of a code.
     pub(super) fn of_code(&self, id: &str) -> Option<&Accepted> {
         self.0.get(id)
     }
 
-    /// Takes what was accepted out of problems of reading, and returns how many those are.
+    /// Removes the accepted read problems and returns their number.
     pub(super) fn take_from(&self, problems: &mut Problems) -> u64 {
         if self.0.is_empty() {
             return 0;
@@ -126,7 +125,7 @@ impl Baseline {
     }
 }
 
-/// Where a problem of reading is, in words that hold on another machine too.
+/// The location of a read problem, without the directory so that it matches on other machines.
 fn spot(problem: &Problem) -> String {
     let mut place = problem.place.clone();
     place.file = place.file.and_then(|file| Some(std::path::Path::new(file.file_name()?).into()));

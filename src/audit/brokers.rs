@@ -1,25 +1,25 @@
-//! Brokers as partitions meet them: by id, whether they take part, and whose a log directory is.
+//! Broker lookups for partition rules: the status of each broker and the owner of each log directory.
 
 use super::by_id::ById;
 use crate::ids::Uuid;
 use crate::image::{Image, METADATA_VERSION, Standing};
 use std::collections::{BTreeSet, HashMap};
 
-/// What the metadata says of the directory that a replica is in.
+/// The status of a replica's log directory, according to the metadata.
 // Kafka: DirectoryId, and BrokerRegistration.hasOnlineDir.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Directory {
-    /// One of the broker's, or one of which nothing can be said.
+    /// Registered by the broker, or impossible to check.
     Known,
     /// MIGRATING: the replica was placed before there were directory ids.
     Migrating,
-    /// UNASSIGNED: the broker has not said yet where it is.
+    /// UNASSIGNED: the broker has not reported the directory yet.
     Unassigned,
     /// LOST: it was in a directory that failed.
     Lost,
-    /// None of those that the broker has now.
+    /// Not among the broker's current directories.
     Removed,
-    /// One of another broker, by id.
+    /// Belongs to the other broker with this id.
     Foreign(i32),
 }
 
@@ -29,7 +29,7 @@ struct Member {
     directories: Vec<Uuid>,
     /// The newest metadata.version that it supports, which shows its release.
     level: i16,
-    /// Whether clients that want it may reach another broker.
+    /// Whether its clients may reach another broker instead.
     shares_address: bool,
 }
 
@@ -69,27 +69,26 @@ impl Brokers {
         all
     }
 
-    /// Whether a broker takes part.
     pub fn standing(&self, id: i32) -> Standing {
         self.by_id.get(id).map_or(Standing::Unregistered, |b| b.standing)
     }
 
-    /// Whether nobody answers there: it is fenced, or there is no such broker.
+    /// Whether the broker is fenced or not registered.
     pub fn is_down(&self, id: i32) -> bool {
         matches!(self.standing(id), Standing::Fenced | Standing::Unregistered)
     }
 
-    /// Whether a broker is up, and registered at an address where another one that is up is registered, too.
+    /// Whether the broker is up and shares an address with another broker that is up.
     pub fn shares_address(&self, id: i32) -> bool {
         self.by_id.get(id).is_some_and(|broker| broker.shares_address)
     }
 
-    /// The newest metadata.version that a broker supports; 0 where that is not known.
+    /// The newest metadata.version that a broker supports; 0 if unknown.
     pub fn level(&self, id: i32) -> i16 {
         self.by_id.get(id).map_or(0, |broker| broker.level)
     }
 
-    /// Brokers by id, with what is to be said of those that are not active: `1, 2 (fenced)`.
+    /// Formats broker ids, with the status of the inactive ones: `1, 2 (fenced)`.
     pub fn words(&self, ids: impl IntoIterator<Item = i32>) -> String {
         let named = ids.into_iter().map(|id| match self.standing(id) {
             Standing::Active => id.to_string(),
@@ -101,7 +100,7 @@ impl Brokers {
         }
     }
 
-    /// What is to be said of the directory of a replica.
+    /// Classifies the directory of a replica on `broker`.
     #[inline]
     pub fn directory(&self, broker: i32, id: Uuid) -> Directory {
         match id {
@@ -111,7 +110,7 @@ impl Brokers {
             _ => {}
         }
         match self.by_id.get(broker) {
-            // Kafka: a broker that lists none may have it.
+            // Kafka: if a broker registers no directories, any directory counts as online.
             Some(member) if member.directories.is_empty() || member.directories.contains(&id) => Directory::Known,
             None => Directory::Known,
             Some(_) => match self.owners.get(&id) {

@@ -1,8 +1,8 @@
-//! Things by the id of a broker, for whoever looks up several of them for each of millions of partitions.
+//! A map keyed by broker id, fast enough for several lookups on each of millions of partitions.
 
 use std::collections::BTreeMap;
 
-/// Things by the id of a broker. Those of low ids, which most clusters have alone, are found without a search.
+/// Low ids, the only ones in most clusters, are indexed directly.
 #[derive(Debug)]
 pub(super) struct ById<T> {
     low: Vec<Option<T>>,
@@ -25,7 +25,7 @@ impl<T> ById<T> {
         }
     }
 
-    /// What is there, or a new one.
+    /// Returns the value for `id`, inserting the default if there is none.
     #[inline]
     pub(super) fn entry(&mut self, id: i32) -> &mut T
     where
@@ -37,7 +37,7 @@ impl<T> ById<T> {
         }
     }
 
-    /// All of them, in no order.
+    /// Iterates in unspecified order.
     pub(super) fn into_iter(self) -> impl Iterator<Item = (i32, T)> {
         let low = (0..).zip(self.low).filter_map(|(id, found)| Some((id, found?)));
         low.chain(self.others)

@@ -1,4 +1,4 @@
-//! Which problems of rules follow from others: they are counted under their cause, and need no action of their own.
+//! Links rule problems to their causes. An effect is counted under its cause and needs no action of its own.
 
 use super::{Context, Standing};
 use crate::error::Place;
@@ -22,7 +22,7 @@ const LINKS: &[(&str, &str, Option<&str>, Holds)] = &[
     }),
 ];
 
-/// Rules on things that change by the minute: a log without its end says nothing about them.
+/// Rules about transient conditions, which are unreliable if the end of the log is missing.
 const PASSING: [&str; 6] = [
     "broker-down",
     "offline-partition",
@@ -32,7 +32,7 @@ const PASSING: [&str; 6] = [
     "flapping-node",
 ];
 
-/// Joins problems with what causes them.
+/// Links each problem to its cause.
 pub(super) fn link(all: &mut [Problem], read: &Problems, context: &Context<'_>) {
     for &(effect, cause, what, holds) in LINKS {
         let find = |id: &str| all.iter().position(|problem| problem.code.as_str() == id && problem.because.is_none());
@@ -62,7 +62,7 @@ pub(super) fn link(all: &mut [Problem], read: &Problems, context: &Context<'_>) 
             follows(problem, end.place.clone(), "this may have changed in the missing records".to_owned());
         }
     }
-    // A record that no release writes at this level says what no controller decided.
+    // No release writes such a record at this level, so it does not reflect a controller's decision.
     let odd = read.kept().iter().filter(|problem| problem.code == Code::VersionAheadOfLevel);
     for odd in odd {
         let rests = |problem: &&mut Problem| {
@@ -88,14 +88,14 @@ fn is_led_by_nobody(context: &Context<'_>, effect: &Problem, _: &Problem) -> boo
     effect.evidence.as_ref().is_some_and(|found| found.count == led)
 }
 
-/// Whether all partitions of an effect are among those of the cause, as far as they are named.
+/// Whether the cause includes all listed partitions of the effect.
 fn has_all_of(_: &Context<'_>, effect: &Problem, cause: &Problem) -> bool {
     let (Some(cause), Some(effect)) = (&cause.evidence, &effect.evidence) else { return false };
     effect.count <= cause.count
         && effect.objects.iter().all(|object| cause.objects.iter().any(|other| other.path == object.path))
 }
 
-/// Says of brokers that a snapshot lacks why they are not registered.
+/// Attributes `unregistered-broker` problems to the snapshot that lacks the brokers.
 pub(super) fn lacks_broker(all: &mut [Problem], snapshot: &Problem) {
     for problem in all.iter_mut().filter(|problem| problem.code.as_str() == "unregistered-broker") {
         follows(problem, snapshot.place.clone(), snapshot.summary.clone());

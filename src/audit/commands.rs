@@ -6,13 +6,13 @@ use crate::image::Image;
 use crate::model::Id;
 use crate::text::{listed, shell_word};
 
-/// `--bootstrap-server HOST:PORT`, of a broker that is up where there is one.
+/// `--bootstrap-server HOST:PORT`, preferring a broker that is up.
 pub(super) fn server(context: &Context<'_>) -> String {
     server_of(context.image())
 }
 
-/// `--bootstrap-controller HOST:PORT`, of a voter: it takes changes of configs while no broker is up.
-// Kafka: KIP-919; of what can be read, the controllers answer little.
+/// `--bootstrap-controller HOST:PORT` of a voter, which accepts config changes even if no broker is up.
+// Kafka: KIP-919; controllers support few read requests.
 pub(super) fn controller(context: &Context<'_>) -> String {
     let image = context.image();
     let voters = image.quorum().voters().into_iter().flat_map(|set| &set.voters).flat_map(|voter| &voter.endpoints);
@@ -39,7 +39,8 @@ pub(crate) fn server_of(image: &Image) -> String {
     format!("--bootstrap-server {}", address.unwrap_or_else(|| "HOST:9092".to_owned()))
 }
 
-/// Adds the server to Kafka's commands that lack it: behind the tool, and with `kafka-cluster.sh` behind what it is to do.
+/// Adds `--bootstrap-server` to Kafka commands that lack it: after the tool name, or after the subcommand of
+/// `kafka-cluster.sh`.
 fn served(advice: &str, image: &Image) -> String {
     let words: Vec<&str> = advice.split(' ').collect();
     let mut told: Vec<String> = Vec::new();
@@ -62,7 +63,7 @@ fn served(advice: &str, image: &Image) -> String {
     told.join(" ")
 }
 
-/// A sentence of advice whose commands name the first of these objects, and for which others they are the same.
+/// Fills in the placeholders in `advice` with the first of `ids`, and lists the others that need the same command.
 pub(super) fn filled(advice: &str, ids: &[Id], image: &Image) -> String {
     served(&named(advice, ids, image), image)
 }

@@ -1,5 +1,4 @@
-//! What rules have at hand: the state, what nodes take their configs for, where replicas are, and what
-//! was given besides the log.
+//! The input of the rules: the state, effective configs, replica placement and audit parameters.
 
 use super::acls::Acls;
 use super::baseline::Baseline;
@@ -23,22 +22,22 @@ use crate::text::Utc;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
-/// What is given besides the log, and what is wanted.
+/// Audit options, and input that the log does not contain.
 #[derive(Clone, Debug)]
 pub struct Parameters {
-    /// Release, static voters, and whether an earlier state is asked for.
+    /// Release, static voters, and whether an earlier state was requested.
     pub given: Given,
     /// A node's configuration file, for brokers that do not report theirs.
     pub properties: Option<ServerProperties>,
-    /// What time it is; none for that of the last record.
+    /// The current time; `None` uses the time of the last record.
     pub now: Option<Timestamp>,
-    /// Ids of codes that are wanted; all when there is none.
+    /// The codes to report; empty means all.
     pub only: BTreeSet<String>,
-    /// Ids of codes that are not.
+    /// The codes to leave out.
     pub ignored: BTreeSet<String>,
-    /// What was accepted before.
+    /// Previously accepted problems.
     pub baseline: Baseline,
-    /// How many objects each problem names.
+    /// The maximum number of objects listed per problem.
     pub objects: usize,
 }
 
@@ -57,13 +56,13 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// Whether problems of a code are wanted.
+    /// Whether problems with this code should be reported.
     pub fn wants(&self, code: Code) -> bool {
         let id = code.as_str();
         (self.only.is_empty() || self.only.contains(id)) && !self.ignored.contains(id)
     }
 
-    /// Those problems of reading that are wanted and were not accepted before, and how many were.
+    /// Filters read problems by code and baseline. Returns the rest, and the number that the baseline accepted.
     pub(super) fn accept(&self, read: &Problems) -> (Problems, u64) {
         let mut left = read.clone();
         left.retain_codes(|code| self.wants(code));
@@ -72,40 +71,36 @@ impl Parameters {
     }
 }
 
-/// A state as rules look at it.
+/// A state, plus derived data that the rules share.
 #[derive(Debug)]
 pub struct Context<'a> {
     pub state: &'a State,
-    /// What was given besides it.
     pub parameters: &'a Parameters,
     pub(super) now: Timestamp,
-    /// Configs as nodes take them.
     pub configs: EffectiveConfigs<'a>,
-    /// The min.insync.replicas of partitions.
     pub min_isr: MinIsr<'a>,
-    /// Where a leader that lacks records may be elected.
+    /// Which topics allow unclean leader election.
     pub unclean: UncleanElections<'a>,
-    /// What says that records are missing or cannot be read: what is absent may be in them.
+    /// The problem that reports missing or unreadable records. Objects absent from the state may be in those records.
     pub missing: Option<&'a Problem>,
-    /// The node that the log directory says it is of, and the id of the directory.
+    /// The node id and directory id from meta.properties.
     pub own: Option<(NodeId, Option<Uuid>)>,
-    /// Registered brokers as partitions meet them.
     pub brokers: Brokers,
-    /// Whether eligible leader replicas are in force.
+    /// Whether eligible leader replicas are enabled.
     pub elr: bool,
-    /// What hangs on each broker. Empty while partitions are passed.
+    /// Partition counts per broker. Empty during the partition pass.
     pub placements: Placements<'a>,
-    /// What follows from brokers that are down. Empty while partitions are passed.
+    /// Partitions affected by brokers that are down. Empty during the partition pass.
     pub down: Shortage,
-    /// What follows from brokers that are registered at one address. Empty while partitions are passed.
+    /// Partitions affected by brokers that share an address. Empty during the partition pass.
     pub address: Shortage,
-    /// Partitions without a leader that do not just wait for a broker to start. Empty while partitions are passed.
+    /// Offline partitions that are not simply waiting for a broker to start. Empty during the partition pass.
     pub offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
-    /// Marks of controllers, also past ones. Empty while partitions are passed.
+    /// Current and past decommissions of controllers. Empty during the partition pass.
     pub marks: Marks,
-    /// What brokers report of their configuration files. Empty while partitions are passed.
+    /// The static configs that brokers report. Empty during the partition pass.
     pub reported: Reported<'a>,
-    /// ACLs, sorted by what they guard. Empty while partitions are passed.
+    /// Sorted by resource pattern. Empty during the partition pass.
     pub acls: Acls<'a>,
     members: OnceLock<Cluster>,
     growth: OnceLock<Growth>,
@@ -144,18 +139,16 @@ impl<'a> Context<'a> {
         self.state.image()
     }
 
-    /// The log that it was read from.
     pub fn log(&self) -> &'a Log {
         self.image().log()
     }
 
-    /// What time it is: given, else when the last record was appended, or the last broker stopped.
+    /// The time from the parameters, or else when the last record was appended or the last broker stopped.
     pub fn now(&self) -> Timestamp {
         self.now
     }
 
-    /// Since when a record holds, in words: `since 2026-01-01 00:00:00 UTC`. What a snapshot has is older than
-    /// that: `since before`.
+    /// Formats a record's time as `since 2026-01-01 00:00:00 UTC`, or with `since before` if it is in a snapshot.
     pub fn since(&self, record: RecordRef) -> String {
         match self.log().origin(record) {
             Some(origin) if origin.in_checkpoint => format!("since before {}", Utc(origin.time)),
@@ -164,7 +157,7 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// When a record was written, in words: `at 2026-01-01 00:00:00 UTC`.
+    /// Formats a record's time as `at 2026-01-01 00:00:00 UTC`.
     pub fn at(&self, record: RecordRef) -> String {
         let since = self.since(record);
         match since.strip_prefix("since before") {
@@ -173,14 +166,14 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Whether brokers tell the directories of replicas: from metadata.version 3.7-IV2 on.
+    /// Whether brokers report the directories of replicas (metadata.version 3.7-IV2 and later).
     pub fn places_directories(&self) -> bool {
         let level = self.image().features().metadata_version();
         level.is_some_and(|(level, _)| level >= levels::DIRECTORIES)
     }
 
-    /// The value of a broker's config as a problem may tell it: that of a record which no CRC vouches for
-    /// may be the secret of another key.
+    /// Returns a broker config value that is safe to display. Redacts secrets, and values from records without a valid
+    /// CRC, which could be another key's secret.
     pub fn value(&self, setting: Setting) -> Option<String> {
         let records = self.image().records();
         let vouched = setting.record.is_none_or(|at| records.has_valid_crc(at));
@@ -191,19 +184,17 @@ impl<'a> Context<'a> {
         })
     }
 
-    /// The registration of a broker.
     pub fn registration(&self, broker: i32) -> Option<RecordRef> {
         let broker = self.image().cluster().brokers().get(&broker);
         broker.map(|broker| broker.registration)
     }
 
-    /// Who takes part in decisions on features, and what each supports.
+    /// The nodes that are checked in a feature update, with their supported ranges.
     pub fn members(&self) -> &Cluster {
         let of = || Cluster::of(self.image(), &self.parameters.given);
         self.members.get_or_init(of)
     }
 
-    /// How the log grew.
     pub fn growth(&self) -> &Growth {
         self.growth.get_or_init(|| Growth::of(self.log()))
     }
@@ -218,7 +209,7 @@ impl<'a> Context<'a> {
         self.log().origin(record).is_some_and(|origin| !origin.in_checkpoint) && self.age(record) < 120_000
     }
 
-    /// Whether a broker has just come up, and did so after a record was written.
+    /// Whether the broker came up recently, and after `record` was written.
     pub(super) fn came_up_after(&self, broker: i32, record: RecordRef) -> bool {
         let just_up = self.just_up.get_or_init(|| {
             let brokers = self.image().cluster().brokers().values();

@@ -1,4 +1,4 @@
-//! The objects that break one rule: all counted, the first kept.
+//! Collects the objects that violate a rule: counts all of them and keeps the first few.
 
 use super::baseline::Accepted;
 use super::rules::OF_KINDS;
@@ -10,7 +10,7 @@ use crate::source::RecordRef;
 use crate::text::{Thousands, listed};
 use std::path::Path;
 
-/// The objects that break one rule.
+/// The objects that violate one rule.
 #[derive(Debug)]
 pub struct Violations<'a> {
     rule: &'static Rule,
@@ -30,9 +30,9 @@ pub struct Violations<'a> {
 }
 
 impl<'a> Violations<'a> {
-    /// How many objects a problem names unless more are wanted.
+    /// The default number of objects listed per problem.
     pub const NAMED: usize = 100;
-    /// How many objects commands are filled with: as many as are listed in a sentence.
+    /// How many ids are kept for filling in commands: as many as a sentence lists.
     const IDS: usize = 8;
 
     pub(super) fn new(rule: &'static Rule, image: &'a Image, parameters: &'a Parameters) -> Self {
@@ -53,14 +53,14 @@ impl<'a> Violations<'a> {
         }
     }
 
-    /// Adds an object: what is so about it, and the record that made it so, if one did.
+    /// Adds an object, with a description and the responsible record, if any.
     pub fn add(&mut self, object: &Id, record: impl Into<Option<RecordRef>>, what: impl Into<String>) {
         let record = record.into();
         self.add_if_room(|| (object.clone(), record, what.into()));
     }
 
-    /// The same where there may be millions: `tell` is asked only of those that are to be named. Returns
-    /// whether it counts: it does not when it was accepted before.
+    /// Lazy variant of `add` for millions of objects: calls `tell` only to list the object or look it up in the
+    /// baseline. Returns false if the baseline accepts it.
     pub fn add_if_room(&mut self, tell: impl FnOnce() -> (Id, Option<RecordRef>, String)) -> bool {
         let (image, mut id) = (self.image, None);
         let counts = self.add_named(|| {
@@ -101,7 +101,7 @@ impl<'a> Violations<'a> {
         true
     }
 
-    /// Adds something that is no object of a state, by its name and its node.
+    /// Adds something that is not a state object, by name and tree path.
     pub fn add_other(
         &mut self,
         (object, path): (String, String),
@@ -120,12 +120,12 @@ impl<'a> Violations<'a> {
         self.add_other((format!("file {name}"), node), record, what);
     }
 
-    /// Counts objects that nobody can name any more.
+    /// Counts objects whose details were not kept.
     pub fn add_unnamed(&mut self, count: u64) {
         self.evidence.count = self.evidence.count.saturating_add(count);
     }
 
-    /// Counts the partition that was added last as one of a kind, in a word or two: "offline".
+    /// Counts the most recently added partition under a short label, such as "offline".
     pub fn count_part(&mut self, what: &'static str) {
         self.count_parts(what, 1);
     }
@@ -137,7 +137,7 @@ impl<'a> Violations<'a> {
         }
     }
 
-    /// Adds the objects that come behind its own, and their kinds.
+    /// Appends the objects of `next` and merges its labeled counts.
     pub(super) fn join(&mut self, next: Self) {
         self.accepted = self.accepted.saturating_add(next.accepted);
         self.evidence.count = self.evidence.count.saturating_add(next.evidence.count);
@@ -150,34 +150,34 @@ impl<'a> Violations<'a> {
         }
     }
 
-    /// Counts partitions that it harms, and names the first of them.
+    /// Records a consequence: the number of affected partitions and the name of the first.
     pub fn follows(&mut self, what: &'static str, partitions: u64, first: Option<String>) {
         if partitions > 0 {
             self.consequences.push(Consequence { what, partitions, first });
         }
     }
 
-    /// Says what helps here, in place of what the rule advises everybody.
+    /// Adds a specific fix step. Steps replace the rule's general advice.
     pub fn step(&mut self, when: impl Into<Option<&'static str>>, what: impl Into<String>) {
         self.steps.push(Step { when: when.into(), what: what.into() });
     }
 
-    /// Gives it another severity than that of its rule.
+    /// Overrides the rule's severity.
     pub fn weigh(&mut self, severity: Severity) {
         self.severity = severity;
     }
 
-    /// What to say where one object alone breaks the rule, in place of a count.
+    /// Sets the summary to use instead of a count if exactly one object violates the rule.
     pub fn headline(&mut self, words: String) {
         self.headline = Some(words);
     }
 
-    /// What to say behind the objects, in place of what the rule says.
+    /// Overrides the rule's singular and plural summary phrases.
     pub fn says(&mut self, says: [&'static str; 2]) {
         self.says = says;
     }
 
-    /// Reports how many objects those are that break the rule.
+    /// Sets the total number of objects checked.
     pub fn of(&mut self, all: u64) {
         self.of = Some(all);
     }
@@ -190,13 +190,13 @@ impl<'a> Violations<'a> {
         self.accepted
     }
 
-    /// Whether a baseline that could not name all accepts as many as there are.
+    /// Whether the count is within the limit of a baseline that could not list every object.
     fn is_accepted(&self) -> bool {
         let up_to = self.known.and_then(|known| known.up_to);
         up_to.is_some_and(|up_to| self.evidence.count.saturating_add(self.accepted) <= up_to)
     }
 
-    /// What there is to say; nothing when no object breaks the rule.
+    /// Builds the problem. Returns `None` if there are no violations or the baseline accepts them.
     pub(super) fn problem(mut self) -> Option<Problem> {
         if self.evidence.count == 0 || self.is_accepted() {
             return None;
@@ -223,7 +223,7 @@ impl<'a> Violations<'a> {
         Some(problem)
     }
 
-    /// Says what the rule advises, a sentence a line.
+    /// Adds the rule's advice, one step per sentence.
     pub(super) fn advise(&mut self) {
         let of_kind = OF_KINDS.iter().find_map(|(rule, (kind, advice))| {
             let follows = self.consequences.iter().find(|follows| follows.what == *kind)?;
@@ -243,7 +243,7 @@ impl<'a> Violations<'a> {
         }
     }
 
-    /// What is said of a few objects, by their names: `orders-0 has no leader`, `brokers 1 and 2 are down`.
+    /// A summary that names the objects, if there are few: `orders-0 has no leader`, `brokers 1 and 2 are down`.
     fn named(&self, says: &str) -> Option<String> {
         const NAMED: usize = 3;
         let (noun, so) = says.split_once(' ')?;
@@ -254,7 +254,7 @@ impl<'a> Violations<'a> {
         let names: Vec<&str> = objects.iter().map(|object| &*object.object).collect();
         let kind = match noun.trim_end_matches('s') {
             "partition" => return Some(format!("{} {so}", listed(&names))),
-            // A node is called what it is.
+            // Say "broker" or "controller" instead of "node".
             "node" => names.first()?.split(' ').next()?,
             kind @ ("broker" | "controller" | "topic") => kind,
             _ => return None,

@@ -1,4 +1,4 @@
-//! One look at a directory, for every command that says how a cluster is.
+//! The directory check shared by all commands that report cluster health.
 
 use super::{Audit, Parameters, audit_with_progress, causes};
 use crate::error::Place;
@@ -10,25 +10,26 @@ use crate::text::listed;
 use crate::verify::{check_epochs, check_filled};
 use std::sync::Arc;
 
-/// How long a look may take.
+/// How thorough the check is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effort {
-    /// What takes long is left out.
+    /// Skips slow checks.
     First,
-    /// As long as it takes.
+    /// Runs every check.
     Full,
 }
 
 impl Effort {
-    /// A first look leaves the rules out over some 250,000 partitions, or what Kafka writes between two snapshots.
+    /// The size in bytes above which `First` skips the rules: about 250,000 partitions, or what Kafka writes between
+    /// two snapshots.
     pub const MOST: u64 = 32 << 20;
 
-    /// Whether the rules are asked of a log.
+    /// Whether the rules should run on this log.
     pub fn takes(self, log: &Log) -> bool {
         self == Self::Full || Self::cost(log) <= Self::MOST
     }
 
-    /// The bytes that the state of a log is made of.
+    /// The number of bytes that must be read to build the state.
     pub fn cost(log: &Log) -> u64 {
         let from = log.apply_from();
         let batches = log.segments().iter().flat_map(|file| log.batches_of(file));
@@ -39,8 +40,8 @@ impl Effort {
     }
 }
 
-/// Judges the state that a node starts with: that of the newest snapshot, with the log after it. Rules on the past hear
-/// the log from as early as it goes, where that leads to the same state. None when `progress` ended it.
+/// Audits the state that a node starts with: the newest snapshot plus the log after it. History rules see the log from
+/// its earliest point, if that yields the same state. Returns `None` if `progress` cancels.
 pub fn look(log: &Arc<Log>, parameters: &Parameters, effort: Effort, progress: &dyn Progress) -> Option<Audit> {
     let mut beside = None;
     if let Some(earliest) = earliest(log).filter(|earliest| effort.takes(earliest)) {
@@ -68,7 +69,7 @@ pub fn look(log: &Arc<Log>, parameters: &Parameters, effort: Effort, progress: &
     Some(found)
 }
 
-/// How many topics a node loads, and how many there are, where it starts from a snapshot that is not whole.
+/// The loaded and total topic counts, if a node would start from an incomplete snapshot and miss topics.
 fn loads(state: &State) -> Option<(usize, usize)> {
     let log = state.image().log();
     let is_part = |(code, ..): (Code, Severity, u64)| matches!(code, Code::NoFooter | Code::HollowSnapshot);
@@ -80,7 +81,7 @@ fn loads(state: &State) -> Option<(usize, usize)> {
     (loaded < all).then_some((loaded, all))
 }
 
-/// The same log from an earlier snapshot, or from its beginning, where that reads without damage.
+/// Reopens the log from an earlier snapshot or from its beginning, if that part is undamaged.
 fn earliest(log: &Log) -> Option<Arc<Log>> {
     if log.folder().is_none() || log.is_earliest() || log.problems().is_damaged() {
         return None;
@@ -90,17 +91,17 @@ fn earliest(log: &Log) -> Option<Arc<Log>> {
     (base(&earliest) != base(log) && !earliest.problems().is_damaged()).then(|| Arc::new(earliest))
 }
 
-/// What a node starts with, compared with what its log gives.
+/// How the state that a node starts with compares to a replay of its log.
 enum Start {
     AsTheLog,
-    /// Its newest snapshot leads to another state, and what is to be said of that; with whether it lacks brokers.
+    /// The newest snapshot yields a different state. Holds the problem, and whether the snapshot lacks brokers.
     Otherwise(Option<Box<(Problem, bool)>>),
 }
 
 impl Start {
     fn of(replayed: &State, newest: &State) -> Self {
         let (log, start) = (replayed.image(), newest.image());
-        // The log ends before the snapshot, or is dropped for it: it has no state of its own to compare.
+        // The log ends before the snapshot or is superseded by it, so there is nothing to compare.
         if log.provenance().offset != start.provenance().offset {
             return Self::Otherwise(None);
         }

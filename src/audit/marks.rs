@@ -1,4 +1,4 @@
-//! Marks of controllers that left permanently, also those that the state no longer has.
+//! Tracks controller decommissions, including those no longer visible in the state.
 
 use super::Context;
 use crate::image::Change;
@@ -6,23 +6,23 @@ use crate::kafka::levels::METADATA_VERSION;
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, VecDeque};
 
-/// That a controller was marked, from the first record with the mark to what ended it.
+/// A period during which a controller was decommissioned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Marking {
-    /// The first registration with the mark.
+    /// The first registration with the decommission marker.
     pub since: RecordRef,
-    /// The finalized metadata.version of that moment; none when no record had set it.
+    /// The metadata.version finalized at that time, if any.
     pub level: Option<i16>,
-    /// The last registration with the mark. No unmarked one is between the two.
+    /// The last consecutive registration with the marker.
     pub last: RecordRef,
-    /// What ended it: a registration without the mark, or a removal.
+    /// The record that ended the period: a registration without the marker, or an unregistration.
     pub end: Option<RecordRef>,
 }
 
-/// How many markings are kept of each controller, the last ones.
+/// How many of the most recent periods are kept per controller.
 const KEPT: usize = 16;
 
-/// All markings of the log by controller, the last one last.
+/// The decommission periods of each controller, in log order.
 #[derive(Clone, Debug, Default)]
 pub struct Marks {
     level: Option<i16>,
@@ -60,21 +60,21 @@ impl Marks {
         }
     }
 
-    /// Each marking with its controller, by rising id and then in the order of the log.
+    /// Yields each period with its controller, by ascending id and then in log order.
     pub fn iter(&self) -> impl Iterator<Item = (i32, &Marking)> {
         let all = self.by_controller.iter();
         all.flat_map(|(id, markings)| markings.iter().map(|marking| (*id, marking)))
     }
 
-    /// Those that still hold.
+    /// The periods that have not ended.
     pub fn present(&self) -> impl Iterator<Item = (i32, &Marking)> {
         self.iter().filter(|(_, marking)| marking.end.is_none())
     }
 }
 
 impl Marking {
-    /// Since when, and who led then: "marked since 2026-01-01T00:00:00Z, written by 3001, the leader of
-    /// epoch 2".
+    /// Describes when it began and under which leader: "decommissioned at 2026-01-01 00:00:00 UTC by 3001, the leader
+    /// of epoch 2".
     pub fn words(&self, context: &Context<'_>) -> String {
         let marked = format!("decommissioned {}", context.at(self.since));
         let origin = context.log().origin(self.since);

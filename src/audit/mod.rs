@@ -1,7 +1,7 @@
-//! Rules that look for trouble in a state that reads well, each with what it means and what to do.
+//! Rules that find problems in a readable state, each with an explanation and advice.
 //!
-//! A rule is a file of its own below `rules`, and gives one problem at most: however many objects break
-//! it, they are counted and the first are named. Partitions are passed once for all rules together.
+//! Each rule has its own file in `rules` and yields at most one problem, which counts all violating objects and lists
+//! the first few. All rules share a single pass over the partitions.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -44,80 +44,78 @@ use crate::source::RecordRef;
 use crate::verify::check_epochs;
 use std::sync::Arc;
 
-/// What to look for, and all that there is to say about it.
+/// An audit check and its documentation.
 #[derive(Clone, Copy, Debug)]
 pub struct Rule {
-    /// Its id and its severity. An id stays for ever: baselines and scripts name it.
+    /// The id and severity. An id must never change: baselines and scripts refer to it.
     pub code: RuleCode,
     /// A few words, without a full stop: "Partitions without a leader".
     pub title: &'static str,
-    /// What is said behind a count, of one object and of several: "partition has no leader",
-    /// "partitions have no leader".
+    /// The singular and plural phrase that follows the count: "partition has no leader", "partitions have no leader".
     pub says: [&'static str; 2],
-    /// What it means for the cluster, in whole sentences, also where tools count in another way.
+    /// What it means for the cluster, in whole sentences. Mentions if Kafka's tools count differently.
     pub meaning: &'static str,
     /// What to do, in whole sentences.
     pub advice: &'static str,
     /// Where Kafka defines it: classes, KIPs, configs.
     pub kafka: &'static str,
-    /// How it looks.
     pub check: Check,
 }
 
-/// How a rule looks at a cluster.
+/// How a rule is evaluated.
 #[derive(Clone, Copy, Debug)]
 pub enum Check {
-    /// It is asked of every partition, in the one pass for all rules.
+    /// Runs on every partition, in the shared pass.
     Partitions {
-        /// Whether a partition breaks it. Asked of millions: what a [`Case`] has at hand first.
+        /// Whether a partition violates the rule. Called millions of times, so test the cheap [`Case`] fields first.
         breaks: fn(&Case<'_>) -> bool,
-        /// The record that made it so, and what is so. Asked of the first that break it only.
+        /// Returns the responsible record and a description. Called only for violations that are listed or looked up in
+        /// a baseline.
         tell: fn(&Case<'_>) -> (RecordRef, String),
-        /// Kinds among those that break it that deserve a count of their own.
+        /// Categories of violations that are counted separately.
         parts: &'static [Part],
     },
-    /// It is asked once, when all partitions were passed.
+    /// Runs once, after the partition pass.
     State(fn(&Context<'_>, &mut Violations<'_>)),
-    /// It listens to the log while that is read, and is asked at the end.
+    /// Observes changes during replay and reports at the end.
     Log(fn() -> Box<dyn Watcher>),
 }
 
-/// A kind of partition: "without a leader", and whether a partition is one.
+/// A category of partitions: a label such as "without a leader", and its predicate.
 pub type Part = (&'static str, fn(&Case<'_>) -> bool);
 
-/// A rule that needs the way to the state and not only the state. What it does with a change must be little, and what
-/// it keeps must not grow with the log.
+/// A rule that needs the history as well as the final state. It must do little work per change, and its memory use must
+/// not grow with the log.
 pub trait Watcher {
-    /// A record took effect. Of partitions that are created it does not hear.
+    /// Called when a record takes effect, except for partition creations.
     fn change(&mut self, at: RecordRef, change: &Change);
 
-    /// All was read.
+    /// Called at the end of the replay.
     fn finish(self: Box<Self>, context: &Context<'_>, hits: &mut Violations<'_>);
 }
 
-/// A state with all that was found in it. Both lists hold what is wanted and no baseline accepts.
+/// A state and its problems. Both problem lists are already filtered by code and baseline.
 #[derive(Debug)]
 pub struct Audit {
     pub state: State,
-    /// The same state as a node starts with it, where `state` comes from an earlier snapshot or from the log alone.
+    /// The state as a node would load it, if `state` was replayed from an earlier snapshot or from the log alone.
     pub start: Option<State>,
-    /// The shutdown of the whole cluster with which the log ends, and the state as it would be without it: rules are
-    /// asked of that.
+    /// The cluster-wide shutdown at the end of the log, and the state without its records, on which the rules run.
     pub shutdown: Option<(Shutdown, State)>,
-    /// What was found while it was read: damage, records that were not understood or cannot apply.
+    /// Problems found while reading: damage, and records that cannot be decoded or applied.
     pub read: Problems,
-    /// What rules found, one each.
+    /// Problems found by rules, at most one per rule.
     pub ruled: Vec<Problem>,
-    /// How many problems of reading, and objects of rules, the baseline accepted.
+    /// How many read problems and rule violations the baseline accepted.
     pub accepted: u64,
-    /// Whether rules were asked.
+    /// Whether all rules ran, and no filter or baseline suppressed anything.
     pub is_ruled: bool,
-    /// How many topics a node loads from a snapshot that is not whole, and how many there are, where those are more.
+    /// The loaded and total topic counts, if a node would start from an incomplete snapshot and miss topics.
     pub loads: Option<(usize, usize)>,
 }
 
 impl Audit {
-    /// A state that no rule was asked of.
+    /// Wraps a state without running any rules.
     pub fn unruled(state: State) -> Self {
         Self {
             read: state.problems().clone(),
@@ -131,18 +129,18 @@ impl Audit {
         }
     }
 
-    /// The state with the files that a node starts from.
+    /// The state built from the files that a node starts from.
     pub fn shown(&self) -> &State {
         self.start.as_ref().unwrap_or(&self.state)
     }
 
-    /// The state that says how the cluster is: when it was shut down, the newest one with brokers and partitions as they
-    /// were before that.
+    /// The state that determines cluster health. After a shutdown, this is the latest state with brokers and partitions
+    /// as they were before the shutdown.
     pub fn judged(&self) -> &State {
         self.shutdown.as_ref().map_or(&self.state, |(_, before)| before)
     }
 
-    /// Adds what another reading of the same files found and this one did not.
+    /// Adds the new problems found by another read of the same files.
     pub fn add(&mut self, problems: Problems, parameters: &Parameters) {
         let new = problems.beyond(self.state.problems());
         let (wanted, accepted) = parameters.accept(&new);
@@ -151,15 +149,15 @@ impl Audit {
         self.state.add_problems(new);
     }
 
-    /// Adds what was found beside the log, where it is wanted.
+    /// Adds problems found outside the log, filtered by `parameters`.
     pub fn add_beside(&mut self, problems: &Problems, parameters: &Parameters) {
         let (wanted, accepted) = parameters.accept(problems);
         self.read.extend(wanted);
         self.accepted = self.accepted.saturating_add(accepted);
     }
 
-    /// All problems that are kept whole, the gravest first; of one severity those of reading first, since
-    /// others may follow from them.
+    /// All retained problems, most severe first. Within a severity, read problems come first because they may cause the
+    /// others.
     pub fn problems(&self) -> Vec<&Problem> {
         let mut all: Vec<_> = self.read.kept().iter().chain(&self.ruled).collect();
         all.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
@@ -178,38 +176,38 @@ impl Audit {
         self.read.count(severity).saturating_add(ruled as u64)
     }
 
-    /// The greatest severity among them.
+    /// The highest severity of any problem.
     pub fn worst(&self) -> Option<Severity> {
         let ruled = self.ruled.iter().map(|f| f.severity).max();
         self.read.worst().max(ruled)
     }
 }
 
-/// Whether a problem is one of this copy, its files and its disk, and not of the cluster that it reports. Who was removed
-/// from the voters is seen where copies are compared.
+/// Whether a problem concerns this copy (its files or disk) rather than the cluster. Excludes removed voters, which the
+/// comparison of copies reports.
 pub fn is_of_copy(problem: &Problem) -> bool {
     let is_own = |(rule, _): &(&Rule, bool)| Code::Rule(rule.code) == problem.code;
     !matches!(problem.code, Code::Rule(_))
         || problem.code.as_str() != "removed-controller" && rules::OF_LOG_DIRS.iter().any(is_own)
 }
 
-/// The rule of a code; none for a code of reading.
+/// Returns the rule for a code, or `None` for a read problem.
 pub fn rule(code: Code) -> Option<&'static Rule> {
     RULES.iter().copied().find(|rule| Code::Rule(rule.code) == code)
 }
 
-/// Whether a problem is no more than a setting that somebody should change.
+/// Whether a problem is only a setting that should be changed.
 pub fn is_setting(problem: &Problem) -> bool {
     problem.severity < Severity::Error && rules::OF_SETTINGS.iter().any(|rule| Code::Rule(rule.code) == problem.code)
 }
 
-/// Reads a log, also without the shutdown with which it ends. No rule is asked.
+/// Reads a log and detects a final shutdown, without running any rules.
 pub fn read(log: &Arc<Log>) -> Audit {
     let none = Parameters { only: [String::new()].into(), ..Parameters::default() };
     audit(log, &none)
 }
 
-/// Reads a log and asks all rules that are wanted.
+/// Reads a log and runs the selected rules.
 pub fn audit(log: &Arc<Log>, parameters: &Parameters) -> Audit {
     before_checkpoint(audit_to_end(log, parameters), parameters)
 }
@@ -219,8 +217,8 @@ fn audit_to_end(log: &Arc<Log>, parameters: &Parameters) -> Audit {
     Reading::of(log, &wanted, &()).0.judge(&wanted, parameters)
 }
 
-/// What an audit says of a log directory by itself, wherever the log is: whose disk it is, and whether a topic wants the
-/// place of the metadata log in it.
+/// Runs the rules about a single log directory, which need not contain the log: who owns the disk, and whether a topic
+/// collides with the metadata directory.
 pub fn of_log_dir(state: &State, own: (NodeId, Option<Uuid>), has_metadata: bool) -> Vec<Problem> {
     let parameters = Parameters::default();
     let mut context = Context::of(state, &parameters);
@@ -235,17 +233,16 @@ pub fn of_log_dir(state: &State, own: (NodeId, Option<Uuid>), has_metadata: bool
     problems.collect()
 }
 
-/// As [`audit`], and shows how far the log is read. None when `progress` ended that.
+/// Like [`audit`], but reports progress. Returns `None` if `progress` cancels.
 pub fn audit_with_progress(log: &Arc<Log>, parameters: &Parameters, progress: &dyn Progress) -> Option<Audit> {
     let wanted = wanted(parameters);
     let (reading, is_whole) = Reading::of(log, &wanted, progress);
     is_whole.then(|| before_checkpoint(reading.judge(&wanted, parameters), parameters))
 }
 
-/// Judges a cluster from an earlier snapshot on, or by the log without one, when it was shut down before the newest was
-/// made.
+/// If the shutdown began before the newest snapshot, repeats the audit from an earlier snapshot or the log alone.
 fn before_checkpoint(mut audit: Audit, parameters: &Parameters) -> Audit {
-    /// What the end of a log shows of every cluster that was shut down.
+    /// Problems that every cluster has after a shutdown.
     const OF_A_SHUTDOWN: [&str; 4] =
         ["broker-down", "offline-partition", "under-min-isr", "under-replicated-partition"];
     let log = audit.state.image().log();
@@ -261,7 +258,7 @@ fn before_checkpoint(mut audit: Audit, parameters: &Parameters) -> Audit {
         }
         return audit;
     }
-    // Nothing says what was wrong before.
+    // The state before the shutdown is unknown.
     if found.is_end() && audit.state.image().cluster().brokers().values().all(|broker| broker.fenced) {
         for problem in &mut audit.ruled {
             if OF_A_SHUTDOWN.contains(&problem.code.as_str()) {
@@ -281,12 +278,12 @@ fn wanted(parameters: &Parameters) -> Vec<&'static Rule> {
 /// A log that was read.
 struct Reading<'a> {
     pass: Pass<'a, Watchers>,
-    /// The shutdown of the whole cluster with which the log ends, and the state without it.
+    /// The cluster-wide shutdown at the end of the log, and the state without its records.
     shutdown: Option<(Shutdown, State)>,
 }
 
 impl<'a> Reading<'a> {
-    /// Reads a log, and returns whether it came to the end.
+    /// Reads a log. The flag is false if `progress` canceled the read.
     fn of(log: &'a Arc<Log>, wanted: &[&'static Rule], progress: &dyn Progress) -> (Self, bool) {
         let mut pass = Pass::new(log, Watchers::of(wanted));
         let (mut at, mut shutdown) = (0, None);
@@ -326,7 +323,7 @@ impl<'a> Reading<'a> {
     }
 }
 
-/// Asks rules of a state at a time, and returns how many objects the baseline accepted.
+/// Runs the rules on a state at time `now`. Returns the problems and the number of objects the baseline accepted.
 fn judge(
     (state, now): (&State, Timestamp),
     watchers: Watchers,
@@ -371,7 +368,7 @@ fn judge(
     (ruled, accepted)
 }
 
-/// Weighs what was concluded from absence as a remark: records are missing.
+/// Downgrades a problem about an absent object to info, because the object may be in the missing records.
 fn doubt(problem: &mut Problem, missing: &Problem) {
     let why = match missing.code {
         Code::HistoryMissing | Code::StateBeforeUnknown => {
@@ -385,7 +382,7 @@ fn doubt(problem: &mut Problem, missing: &Problem) {
     problem.steps = vec![Step { when: None, what }];
 }
 
-/// Those who listen to a reading.
+/// The observers of a replay.
 struct Watchers {
     of_rules: Vec<(&'static Rule, Box<dyn Watcher>)>,
     marks: Marks,

@@ -1,5 +1,4 @@
-//! The one pass over all partitions: each is asked of every rule on partitions, and what hangs on each
-//! broker is counted.
+//! The single pass over all partitions, which runs the partition rules and counts replicas per broker.
 
 use super::by_id::ById;
 use super::{Check, Context, Directory, Part, Rule, Standing, Violations};
@@ -14,19 +13,18 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// A partition as rules look at it.
+/// The input of a partition rule.
 #[derive(Debug)]
 pub struct Case<'a> {
-    /// The state that it is in. What hangs on each broker is not counted yet.
+    /// Its per-broker counts are not filled in yet.
     pub context: &'a Context<'a>,
     pub topic: &'a Arc<Topic>,
-    /// Its scalar state.
     pub partition: &'a Partition,
-    /// Its lists.
+    /// The replica lists.
     pub view: PartitionView<'a>,
-    /// Its min.insync.replicas as its leader has it, and where that is set.
+    /// The leader's effective min.insync.replicas, and its source.
     pub min_isr: (i32, ConfigSource),
-    /// Replicas with something to be said of their directories.
+    /// Replicas whose directory is not `Directory::Known`.
     odd_directories: OnceCell<Vec<(i32, Directory)>>,
     lacks: OnceCell<Lacks>,
 }
@@ -34,11 +32,11 @@ pub struct Case<'a> {
 /// Why replicas of a partition are missing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lacks {
-    /// None is.
+    /// No replica is missing.
     Nothing,
-    /// They are on brokers that are down: that is the problem, and this is what follows from it.
+    /// Their brokers are down, which is reported as the cause.
     Down,
-    /// Nobody reaches their brokers, which are registered at the address of another one.
+    /// Their brokers are unreachable because they registered another broker's address.
     Address,
     /// Their brokers have just started.
     CatchingUp,
@@ -47,7 +45,7 @@ pub enum Lacks {
 }
 
 impl<'a> Case<'a> {
-    /// A partition of a topic whose own min.insync.replicas is known.
+    /// `of_topic` is the topic's min.insync.replicas override, if any.
     #[inline(always)]
     pub(super) fn of(
         context: &'a Context<'a>,
@@ -66,7 +64,7 @@ impl<'a> Case<'a> {
         }
     }
 
-    /// Why replicas are missing, or the leader is.
+    /// Why replicas or the leader are missing.
     #[inline]
     pub fn lacks(&self) -> Lacks {
         if !self.partition.is_offline() && !self.partition.is_under_replicated() {
@@ -89,7 +87,7 @@ impl<'a> Case<'a> {
                 return if waits { Lacks::Down } else { Lacks::Other };
             }
             let mut lacks = Lacks::Down;
-            // One that shuts down is no problem yet.
+            // A broker in controlled shutdown is not a problem yet.
             let is_away = |id: i32| brokers.is_down(id) || brokers.standing(id) == Standing::ShuttingDown;
             for id in self.missing().filter(|id| !is_away(*id)) {
                 match brokers.shares_address(id) {
@@ -112,8 +110,8 @@ impl<'a> Case<'a> {
         self.view.replicas.iter().filter(move |id| !in_sync.has(*id) && !adding.has(*id))
     }
 
-    /// Whether its leader refuses producers that want all replicas in sync.
-    // Kafka: Partition.effectiveMinIsr, which from 3.7 on asks for no more than there are.
+    /// Whether the leader rejects producers with acks=all.
+    // Kafka: Partition.effectiveMinIsr, which since 3.7 caps the minimum at the replica count.
     pub fn is_read_only(&self) -> bool {
         let clamps = self.context.brokers.level(self.partition.leader().0) >= levels::CONTROLLERS_REGISTER;
         let most = i32::try_from(self.partition.replica_count()).unwrap_or(i32::MAX);
@@ -121,7 +119,7 @@ impl<'a> Case<'a> {
         !self.partition.is_offline() && self.isr() < min
     }
 
-    /// The brokers of replicas of whose directory something is true, but for known ones.
+    /// The brokers whose replica directory matches the predicate. Skips `Directory::Known`.
     #[inline]
     pub fn replicas_where(&self, is: fn(Directory) -> bool) -> impl Iterator<Item = i32> {
         let odd = self.odd_directories.get_or_init(|| {
@@ -132,8 +130,8 @@ impl<'a> Case<'a> {
         odd.iter().filter(move |(_, directory)| is(*directory)).map(|(broker, _)| *broker)
     }
 
-    /// How many replicas are to be in sync, and who says so: `2 wanted by the topic`. The controller uses what
-    /// it is set to itself, which may be another number than that of the leader.
+    /// Describes min.insync.replicas and its source: `2 wanted by the topic`. The controller uses its own config, which
+    /// may differ from the leader's.
     // Kafka: ReplicationControlManager.getTopicEffectiveMinIsr.
     pub fn wanted(&self) -> String {
         let (min, source) = self.min_isr;
@@ -147,8 +145,8 @@ impl<'a> Case<'a> {
         }
     }
 
-    /// Who may lead it.
-    // Kafka: ReplicationControlManager's LeaderAcceptor asks for the directory as well.
+    /// The replicas that could become leader.
+    // Kafka: ReplicationControlManager's LeaderAcceptor also checks the directory.
     pub fn candidates(&self) -> Candidates {
         let is_gone = |directory| matches!(directory, Directory::Lost | Directory::Removed | Directory::Foreign(_));
         let has_disk = |id| self.replicas_where(is_gone).all(|other| other != id);
@@ -156,8 +154,8 @@ impl<'a> Case<'a> {
         Candidates::of(&self.view, self.context.elr, active)
     }
 
-    /// The replica that an unclean election chooses, if that has all committed records: it is in the ELR, which Kafka
-    /// asks only when the ISR is empty.
+    /// The replica that an unclean election would choose, if it is in the ELR and so has all committed records. Kafka
+    /// consults the ELR only when the ISR is empty.
     pub fn eligible(&self) -> Option<i32> {
         let first = self.candidates().unclean.first().copied();
         first.filter(|id| self.context.elr && Among::of(self.view.elr).has(*id))
@@ -169,37 +167,37 @@ impl<'a> Case<'a> {
     }
 }
 
-/// What hangs on a broker: partitions that name it, by the list that does.
+/// Counts of the partitions that reference a broker.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Placement<'a> {
-    /// Those that it holds a replica of.
+    /// Partitions with a replica on it.
     pub replicas: u64,
-    /// Those that it is in sync with.
+    /// Partitions that have it in the ISR.
     pub in_sync: u64,
-    /// Those that it leads.
+    /// Partitions that it leads.
     pub leads: u64,
-    /// Those that may elect it by their ELR, last known ones included.
+    /// Partitions that have it in the ELR or last known ELR.
     pub eligible: u64,
-    /// Those of which a reassignment adds or removes it.
+    /// Partitions whose reassignment adds or removes it.
     pub moving: u64,
-    /// The first of them, by topic and number.
+    /// The first partition that references it, by topic and number.
     pub first: Option<(&'a Topic, i32)>,
-    /// Those that wait for it, without a leader.
+    /// Offline partitions that are waiting for it.
     pub offline: u64,
     /// The first of them.
     pub first_offline: Option<(&'a Topic, i32)>,
-    /// Those with a leader that it is not in sync with.
+    /// Online partitions on which it is out of sync.
     pub out_of_sync: u64,
 }
 
-/// What follows from brokers that are down, or that nobody reaches: each partition counts once.
+/// Partitions affected by brokers that are down or unreachable. Each counts once, however many brokers it lacks.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Shortage {
     /// Partitions without a leader.
     pub offline: u64,
     /// Partitions that refuse producers with acks=all.
     pub read_only: u64,
-    /// Partitions with replicas that are not in sync, the former included.
+    /// Online partitions with out-of-sync replicas, including `read_only`.
     pub out_of_sync: u64,
 }
 
@@ -223,7 +221,7 @@ impl Shortage {
 }
 
 impl<'a> Placement<'a> {
-    /// Adds what further partitions make of it.
+    /// Merges the counts from later partitions.
     fn join(&mut self, next: Placement<'a>) {
         for (count, more) in [
             (&mut self.replicas, next.replicas),
@@ -240,12 +238,12 @@ impl<'a> Placement<'a> {
         self.first_offline = self.first_offline.or(next.first_offline);
     }
 
-    /// Whether a partition may need it as it is: to lead, or for records that others lack.
+    /// Whether a partition may need this broker as its leader, or for records that other replicas lack.
     pub fn is_needed(&self) -> bool {
         self.in_sync > 0 || self.leads > 0 || self.eligible > 0
     }
 
-    /// What it is to partitions, in words.
+    /// Formats the counts.
     pub fn words(&self) -> String {
         let Some((topic, id)) = self.first else {
             return "it has no replicas".to_owned();
@@ -267,10 +265,10 @@ impl<'a> Placement<'a> {
     }
 }
 
-/// What hangs on each broker, registered or not. A broker that no partition names is not there.
+/// Counts for every broker that a partition references, registered or not.
 pub type Placements<'a> = BTreeMap<i32, Placement<'a>>;
 
-/// What one pass over all partitions gives.
+/// The result of the partition pass.
 pub(super) struct Passed<'a> {
     pub(super) placements: Placements<'a>,
     pub(super) down: Shortage,
@@ -279,9 +277,9 @@ pub(super) struct Passed<'a> {
     pub(super) hits: Vec<Violations<'a>>,
 }
 
-/// Passes all partitions, in the order of topic names: all cores take some topics each.
+/// Checks all partitions in parallel chunks of topics. Results are ordered by topic name.
 pub(super) fn pass<'a>(context: &Context<'a>, wanted: &[&'static Rule]) -> Passed<'a> {
-    /// Each core names the first objects of each rule once more.
+    /// Chunks per thread. Each chunk lists its own first violations of every rule.
     const PARTS: usize = 4;
     let image = context.image();
     let topics: Vec<&'a Arc<Topic>> = image.topics().by_order().collect();
@@ -335,7 +333,7 @@ fn pass_some<'a>(context: &Context<'a>, wanted: &[&'static Rule], topics: &[&'a 
 }
 
 impl Passed<'_> {
-    /// Adds what the next topics give.
+    /// Merges the result of the next chunk of topics.
     fn join(mut self, next: Self) -> Self {
         for (broker, placement) in next.placements {
             self.placements.entry(broker).or_default().join(placement);
@@ -350,7 +348,7 @@ impl Passed<'_> {
     }
 }
 
-/// A rule that is asked of every partition.
+/// A partition rule and its violations so far.
 struct Asked<'a> {
     breaks: fn(&Case<'_>) -> bool,
     tell: fn(&Case<'_>) -> (RecordRef, String),
@@ -381,7 +379,7 @@ impl Asked<'_> {
 struct Placed<'a>(ById<Placement<'a>>);
 
 impl<'a> Placed<'a> {
-    /// Counts a partition that brokers are missing for.
+    /// Counts a partition against each broker that it is waiting for.
     fn wait(&mut self, topic: &'a Topic, case: &Case<'_>) {
         let partition = (topic, case.partition.id());
         if case.partition.is_offline() {

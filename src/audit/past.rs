@@ -1,4 +1,4 @@
-//! What befell partitions on the way to a state.
+//! Collects partition events during replay.
 
 use super::{Context, Violations, Watcher};
 use crate::ids::Uuid;
@@ -6,27 +6,27 @@ use crate::image::{Change, Partition};
 use crate::model::Id;
 use crate::source::RecordRef;
 
-/// Asked of every change of a partition: what befell it, before the time of it.
+/// Called on every partition change. Returns a description of the event, to which the time is appended.
 type Befell = fn(&Partition, &Partition) -> Option<String>;
 
-/// Asked at the end: whether it did no harm after all.
+/// Called after the replay: whether the event turned out to be harmless.
 type Harmless = fn(&Context<'_>, &Befallen) -> bool;
 
-/// What to do about it, where that is more than the rule advises.
+/// Returns a fix step to add to the rule's general advice.
 type Help = fn(&Context<'_>, &Befallen) -> Option<String>;
 
-/// A partition that something befell.
+/// An event on a partition.
 #[derive(Debug)]
 pub struct Befallen {
     pub topic: Uuid,
     pub before: Partition,
-    /// As it was then.
+    /// The partition right after the event.
     pub after: Partition,
     at: RecordRef,
     what: String,
 }
 
-/// Partitions that something befell, with the record that says so. The first are kept; a log may have millions.
+/// Partition events and their records. Keeps only the first ones, since a log may have millions.
 #[derive(Debug)]
 pub struct PastOfPartitions {
     befell: Befell,
@@ -37,12 +37,12 @@ pub struct PastOfPartitions {
 }
 
 impl PastOfPartitions {
-    /// Asks this of the state before and after each change.
+    /// `befell` receives the partition before and after each change.
     pub fn new(befell: Befell, harmless: Harmless) -> Self {
         Self { befell, harmless, help: |_, _| None, first: Vec::new(), more: 0 }
     }
 
-    /// The same with something to do, which the first that has it says.
+    /// Adds a fix step, taken from the first event for which `help` returns one.
     pub fn with_help(self, help: Help) -> Self {
         Self { help, ..self }
     }
@@ -69,7 +69,7 @@ impl Watcher for PastOfPartitions {
         let topics = context.image().topics();
         let mut help = None;
         for befallen in self.first {
-            // What is gone has nobody who could care.
+            // Deleted topics no longer matter.
             if topics.by_id(befallen.topic).is_none() || (self.harmless)(context, &befallen) {
                 continue;
             }

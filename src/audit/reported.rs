@@ -1,4 +1,4 @@
-//! What brokers report of their configuration files, compared with each other.
+//! Compares the static configs that brokers report.
 
 use super::rules::is_of_push;
 use crate::image::{Image, Resource, ResourceConfigs};
@@ -11,12 +11,12 @@ use crate::record::Text;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-/// What a broker reports of a key.
+/// The value that a broker reports for a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Said<'a> {
-    /// It reports others, and not this one.
+    /// The broker reports other keys, but not this one.
     NotReported,
-    /// It has no value there.
+    /// The key is reported without a value.
     Null,
     /// A value, which may be empty.
     Value(Text<'a>),
@@ -27,29 +27,28 @@ pub enum Said<'a> {
 struct Reporter<'a> {
     /// The greatest metadata.version that it supports, which shows its release.
     level: i16,
-    /// Whether its registration can be trusted to name what it reports.
+    /// Whether its registration has a valid CRC, so that the key names can be trusted.
     vouched: bool,
     /// Its own dynamic configs.
     own: Option<&'a ResourceConfigs>,
 }
 
-/// What all brokers report. Brokers below version 5 of their registration report nothing.
+/// The static configs of all brokers. Registrations below version 5 contain none.
 #[derive(Clone, Debug, Default)]
 pub struct Reported<'a> {
     brokers: BTreeMap<i32, Reporter<'a>>,
-    /// By key, the brokers that report it by rising id.
+    /// For each key, the brokers that report it, by ascending id.
     keys: BTreeMap<Text<'a>, Vec<(i32, Said<'a>)>>,
-    /// Dynamic configs of all brokers.
+    /// The cluster-wide dynamic defaults.
     default: Option<&'a ResourceConfigs>,
 }
 
-/// Brokers that differ in a key which they take from their files.
+/// A difference between brokers in a static config that is in effect.
 #[derive(Clone, Debug)]
 pub enum Drift<'a> {
     /// Brokers that differ from most others of their release.
     Brokers(Vec<Deviation<'a>>),
-    /// Brokers of one release agree, and releases differ: the first broker of each, what it supports and
-    /// what it says.
+    /// Values differ only between releases. For each release: its first broker, highest metadata.version and value.
     Releases(Vec<(i32, i16, Said<'a>)>),
 }
 
@@ -58,22 +57,22 @@ pub enum Drift<'a> {
 pub struct Deviation<'a> {
     pub broker: i32,
     pub says: Said<'a>,
-    /// What others say.
+    /// The most common value.
     pub common: Said<'a>,
-    /// How many do.
+    /// How many brokers have that value.
     pub others: usize,
 }
 
-/// A config that a broker has in its file, while a dynamic one substitutes force.
+/// A static broker config that a dynamic config overrides.
 #[derive(Clone, Debug)]
 pub struct Shadowed<'a> {
     pub broker: i32,
     pub key: Text<'a>,
-    /// What its file says.
+    /// The static value.
     pub file: Said<'a>,
-    /// Whether the dynamic one is its own, and not the default of all.
+    /// Whether the dynamic config is per-broker rather than the cluster default.
     pub own: bool,
-    /// The value in force; none when it is secret.
+    /// The effective value; `None` if redacted.
     pub value: Option<String>,
 }
 
@@ -101,7 +100,7 @@ impl<'a> Reported<'a> {
                 let said = config.value.map_or(Said::Null, Said::Value);
                 let of_key = all.keys.entry(config.name).or_default();
                 match of_key.last_mut().filter(|(id, _)| *id == broker.id) {
-                    // A list with a key twice: the last counts.
+                    // If a key is listed twice, the last entry wins.
                     Some(last) => last.1 = said,
                     None => of_key.push((broker.id, said)),
                 }
@@ -115,13 +114,13 @@ impl<'a> Reported<'a> {
         self.brokers.contains_key(&broker)
     }
 
-    /// Whether no broker does.
+    /// Whether no broker reports its configs.
     pub fn is_empty(&self) -> bool {
         self.brokers.is_empty()
     }
 
-    /// Keys in which brokers differ that take them from their files, without those that belong to a node
-    /// by nature and those about what clients push, which have rules of their own.
+    /// Static configs that are in effect and differ between brokers. Skips node-specific keys, and the client config
+    /// push keys, which have their own rules.
     pub fn drifts(&self) -> impl Iterator<Item = (Text<'a>, Drift<'a>)> {
         let keys = self.keys.iter().filter(|(key, _)| !is_of_push(**key));
         keys.filter_map(|(key, said)| Some((*key, self.drift(*key, said)?)))
@@ -158,15 +157,15 @@ impl<'a> Reported<'a> {
         if !off.is_empty() {
             return Some(Drift::Brokers(off));
         }
-        // That a release knows more keys than another is no drift.
+        // A key that only some releases know is not drift.
         by_release.retain(|(.., says)| *says != Said::NotReported);
         let first = by_release.first()?.2;
         let differ = by_release.iter().any(|(.., says)| *says != first);
         differ.then_some(Drift::Releases(by_release))
     }
 
-    /// What brokers have in their files on purpose, as it seems, and a dynamic config replaces: what is
-    /// neither Kafka's default nor what most others have.
+    /// Static values that look deliberate but are overridden by a dynamic config. A value looks deliberate if it
+    /// differs from Kafka's default or from most other brokers.
     pub fn shadowed(&self, image: &'a Image) -> Vec<Shadowed<'a>> {
         let mut found = Vec::new();
         for (key, said) in &self.keys {
@@ -204,13 +203,13 @@ impl<'a> Reported<'a> {
         found
     }
 
-    /// Whether a value of a key that a broker reports may be shown.
+    /// Whether a reported value is safe to display.
     fn shows(&self, broker: i32, key: &str, value: &str) -> bool {
         let vouched = self.brokers.get(&broker).is_some_and(|r| r.vouched);
         vouched && !is_secret_static_config(key, value)
     }
 
-    /// What a broker says, in words, without telling a secret.
+    /// Formats a reported value, redacting secrets.
     pub fn words(&self, broker: i32, key: Text<'_>, says: Said<'a>) -> Cow<'a, str> {
         match says {
             Said::NotReported => "not reported".into(),
@@ -222,8 +221,7 @@ impl<'a> Reported<'a> {
     }
 }
 
-/// What most of these brokers say, and how many; of several with as many Kafka's default, else what the
-/// first says.
+/// The most common value and its count. Ties go to Kafka's default, then to the first broker.
 fn most<'a>(said: &[(i32, Said<'a>)], key: &str) -> Option<(Said<'a>, usize)> {
     let mut counts: BTreeMap<Said<'a>, (usize, i32)> = BTreeMap::new();
     for (broker, says) in said {

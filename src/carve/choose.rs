@@ -1,4 +1,4 @@
-//! Which of the batches make a segment.
+//! Selects the carved batches to write as a segment.
 
 use super::runs::bytes_of;
 use super::{Batch, Carving, Of};
@@ -6,17 +6,16 @@ use crate::ids::{Epoch, Offset, Position};
 use crate::log::Moment;
 use std::io::{self, Write};
 
-/// What is wanted of the batches that were found.
+/// A filter on carved batches.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Choice {
     /// Batches that end before this offset or time are left out.
     pub from: Option<Moment>,
     /// Batches that begin after this offset or time are left out.
     pub to: Option<Moment>,
-    /// The epochs that are taken; all when there is none.
+    /// The epochs to include; empty means all.
     pub epochs: Vec<Epoch>,
-    /// The runs that are taken, from 0, whatever they are part of. When there is none: all runs of
-    /// metadata logs.
+    /// Zero-based indexes of the runs to include, of any kind. Empty means all metadata log runs.
     pub runs: Vec<usize>,
 }
 
@@ -25,17 +24,16 @@ pub struct Choice {
 pub struct Chosen {
     /// No two share an offset.
     pub batches: Vec<Batch>,
-    /// What was asked for and shares offsets with another of its kind, so that neither was taken.
+    /// Batches that match the filter but were dropped because they overlap each other.
     pub conflicting: Vec<Batch>,
-    /// Offsets between the taken ones that none has.
+    /// Inclusive ranges of offsets missing between the selected batches.
     pub holes: Vec<(Offset, Offset)>,
-    /// How many batches were left out because the same bytes were taken already.
+    /// The number of exact duplicates dropped.
     pub repeated: u64,
 }
 
 impl Carving {
-    /// Chooses batches. Of those with the very same bytes one is taken; those that share offsets and
-    /// differ are left out, all of them.
+    /// Selects batches. Keeps one of each set of identical batches, and drops all that overlap but differ.
     pub fn choose(&self, choice: &Choice) -> Chosen {
         let wanted = |batch: &&Batch| {
             let run = batch.run as usize;
@@ -57,7 +55,7 @@ impl Carving {
                 && (choice.epochs.is_empty() || choice.epochs.contains(&found.epoch))
         };
         let mut all: Vec<Batch> = self.batches.iter().filter(wanted).copied().collect();
-        // The first of equal ones is the one that the others name.
+        // Duplicates refer to the position of the first occurrence.
         let identity = |batch: &Batch| batch.same_as.unwrap_or(batch.found.position);
         all.sort_by_key(|batch| (batch.found.base_offset, identity(batch), batch.found.position));
         let before = all.len();
@@ -72,8 +70,7 @@ impl Carving {
                 chosen.batches.push(batch);
                 continue;
             }
-            // The ones before it that it shares offsets with are at the end: no two of the taken
-            // ones share any.
+            // The selected batches are sorted and disjoint, so any that overlap this one are at the end.
             while let Some(taken) = chosen.batches.pop_if(|taken| taken.found.last_offset >= found.base_offset) {
                 chosen.conflicting.push(taken);
             }
@@ -94,16 +91,16 @@ fn holes(batches: &[Batch]) -> Vec<(Offset, Offset)> {
 }
 
 impl Chosen {
-    /// How many bytes the segment has.
+    /// The size of the segment in bytes.
     pub fn size(&self) -> u64 {
         let sizes = self.batches.iter().map(|b| u64::from(b.found.length));
         sizes.fold(0, u64::saturating_add)
     }
 
-    /// Writes the segment: the batches, out of the bytes that they were found in.
+    /// Writes the segment, copying each batch from the carved input `bytes`.
     ///
     /// # Errors
-    /// Those of the writer.
+    /// When writing fails.
     pub fn write(&self, bytes: &[u8], out: &mut dyn Write) -> io::Result<()> {
         for batch in &self.batches {
             out.write_all(bytes_of(&batch.found, bytes))?;

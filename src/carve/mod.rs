@@ -1,5 +1,4 @@
-//! What can be saved of bytes of which nothing else is known: the batches in them, the runs that they
-//! make, and a segment of chosen ones.
+//! Salvages batches from raw bytes, groups them into runs, and builds a segment from a selection of them.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -12,84 +11,77 @@ pub use choose::{Choice, Chosen};
 use crate::ids::{Offset, Position};
 use crate::log::{Piece, find};
 
-/// All that a search found.
+/// The result of [`carve`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Carving {
     /// How many bytes were searched.
     pub size: u64,
-    /// The batches, in the order of the bytes; no two share a byte.
+    /// Sorted by position; no two share a byte.
     pub batches: Vec<Batch>,
-    /// Batches that follow each other. Every batch is in one, and they are in the order of the bytes.
+    /// Sorted by position. Every batch belongs to one run.
     pub runs: Vec<Run>,
-    /// What has the shape of a batch and is cut, or has a wrong CRC; at most [`Carving::SUSPECTS`].
+    /// Apparent batches that are truncated or fail their CRC; at most [`Carving::SUSPECTS`].
     pub suspects: Vec<Suspect>,
-    /// How many of those there are.
+    /// The total number of suspects, including those not kept.
     pub suspect_count: u64,
 }
 
 /// A batch that was found, and how it relates to the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Batch {
-    /// What it is and where.
     pub found: Found,
-    /// The run that it is in, from 0.
+    /// The zero-based index of its run.
     pub run: u32,
-    /// The first batch with the very same bytes, when it comes before this one.
+    /// The position of the first identical batch, if this one is a duplicate.
     pub same_as: Option<Position>,
-    /// Another batch of a metadata log that has one of its offsets and other bytes: one of two
-    /// histories.
+    /// A different metadata log batch with overlapping offsets, which indicates diverged histories.
     pub against: Option<Position>,
 }
 
-/// Batches each of which begins where the one before it ends, in the bytes and in the offsets.
+/// A sequence of batches with adjacent positions and successive offsets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Run {
-    /// Its batches, as places in [`Carving::batches`].
+    /// Indexes into [`Carving::batches`].
     pub batches: std::ops::Range<usize>,
-    /// What they are part of.
+    /// The kind of file that they came from.
     pub of: Of,
     /// The byte where it begins.
     pub position: Position,
-    /// The byte after its last.
+    /// The end position (exclusive).
     pub end: Position,
     /// The offset of its first record and of its last.
     pub offsets: (Offset, Offset),
-    /// How many records its batches announce.
+    /// The number of records that its batches declare.
     pub records: u64,
 }
 
-/// What a run is part of.
+/// The kind of file that a run came from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Of {
     /// A metadata log.
     Log,
-    /// A snapshot, from its header or up to its footer: its offsets count inside the file.
+    /// A snapshot, recognized by its header or footer. Its offsets are local to the file.
     Checkpoint,
     /// Another topic.
     Other,
-    /// Its records do not tell.
+    /// The records are inconclusive.
     Unknown,
 }
 
 /// A part of the searched bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Region<'a> {
-    /// A run, by its place in [`Carving::runs`].
+    /// A run and its index in [`Carving::runs`].
     Run(usize, &'a Run),
-    /// Bytes that are no whole batch.
-    Gap {
-        /// Where they begin.
-        position: Position,
-        bytes: u64,
-    },
-    /// The shape of a batch, in the gap before it in this order.
+    /// Bytes that contain no intact batch.
+    Gap { position: Position, bytes: u64 },
+    /// An apparent batch inside the preceding gap.
     Suspect(&'a Suspect),
 }
 
-/// Searches bytes for batches of magic 2. `watch` hears now and then how many are searched.
+/// Searches for batches of magic 2, periodically calling `watch` with the number of bytes searched.
 ///
-/// Time and memory are linear in the bytes, whatever they are: the CRC of a candidate takes the same
-/// time whatever length it claims.
+/// Time and memory are linear for any input: the cost of a candidate's CRC does not depend on its declared length.
 pub fn carve(bytes: &[u8], watch: &mut dyn FnMut(u64)) -> Carving {
     let mut carving = Carving { size: bytes.len() as u64, ..Carving::default() };
     find(bytes, watch, |piece| match piece {
@@ -110,12 +102,11 @@ impl Carving {
     /// How many suspects are kept.
     pub const SUSPECTS: usize = 1000;
 
-    /// The batches of a run.
     pub fn batches_of(&self, run: &Run) -> &[Batch] {
         self.batches.get(run.batches.clone()).unwrap_or_default()
     }
 
-    /// Runs and what is between them, in the order of the bytes.
+    /// The runs and the regions between them, by position.
     pub fn regions(&self) -> impl Iterator<Item = Region<'_>> {
         let mut suspects = self.suspects.iter().peekable();
         let mut at = 0u64;
@@ -137,7 +128,7 @@ impl Carving {
         })
     }
 
-    /// The offsets of metadata logs that were found, as the fewest spans.
+    /// The metadata log offsets found, merged into inclusive ranges.
     pub fn offsets(&self) -> Vec<(Offset, Offset)> {
         let logs = self.runs.iter().filter(|run| run.of == Of::Log);
         let mut spans: Vec<_> = logs.map(|run| run.offsets).collect();

@@ -1,4 +1,4 @@
-//! Which batches follow each other, and which are the same or conflict.
+//! Groups batches into runs, and detects duplicates and conflicts.
 
 use super::{Batch, Of, Run};
 use crate::log::{Found, Holds};
@@ -7,7 +7,7 @@ use crate::log::{Found, Holds};
 const HEADER: Holds = Holds::Raft(3);
 const FOOTER: Holds = Holds::Raft(4);
 
-/// Joins batches to runs, and records the run of each batch.
+/// Groups batches into runs, and sets each batch's run index.
 pub(super) fn join(batches: &mut [Batch]) -> Vec<Run> {
     let parts = parts(batches);
     let mut runs: Vec<Run> = Vec::new();
@@ -41,14 +41,14 @@ pub(super) fn join(batches: &mut [Batch]) -> Vec<Run> {
 
 fn follows(before: &Found, found: &Found, of: Of) -> bool {
     let offsets = match of {
-        // What was compacted has holes.
+        // Compacted topics skip offsets.
         Of::Other | Of::Unknown => found.base_offset > before.last_offset,
         Of::Log | Of::Checkpoint => found.base_offset == before.next_offset(),
     };
     found.position == before.end() && offsets && found.epoch >= before.epoch
 }
 
-/// What each batch is part of: first by itself, then by the snapshot that it is in.
+/// Classifies each batch by its contents, then reclassifies those that lie inside a snapshot.
 fn parts(batches: &[Batch]) -> Vec<Of> {
     let mut parts: Vec<Of> = batches
         .iter()
@@ -63,7 +63,7 @@ fn parts(batches: &[Batch]) -> Vec<Of> {
         let same = a.found.epoch == b.found.epoch;
         same && follows(&a.found, &b.found, Of::Checkpoint)
     };
-    // Forward from a header, then backward from a footer of which the header is gone.
+    // Propagate forward from headers, then backward from footers whose header is missing.
     for (n, pair) in batches.windows(2).enumerate() {
         let [a, b] = pair else { continue };
         let inside = parts.get(n) == Some(&Of::Checkpoint) && a.found.holds != FOOTER;
@@ -95,7 +95,7 @@ pub(super) fn bytes_of<'a>(found: &Found, bytes: &'a [u8]) -> &'a [u8] {
     range.and_then(|(from, to)| bytes.get(from..to)).unwrap_or_default()
 }
 
-/// Marks batches with the very same bytes, and those of metadata logs that share offsets.
+/// Marks identical batches, and metadata log batches with overlapping offsets.
 pub(super) fn compare(batches: &mut [Batch], runs: &[Run], bytes: &[u8]) {
     let mut order: Vec<u32> = (0u32..).take(batches.len()).collect();
     let at = |batches: &[Batch], n: u32| batches.get(n as usize).copied();
@@ -121,8 +121,7 @@ pub(super) fn compare(batches: &mut [Batch], runs: &[Run], bytes: &[u8]) {
             batch.same_as.is_none() && run.is_some_and(|run| run.of == Of::Log)
         })
     });
-    // In the order of first offsets, what shares one with anything before shares one with the batch
-    // that reaches furthest.
+    // Sorted by base offset, a batch that overlaps any earlier one also overlaps the one that ends last.
     let mut furthest: Option<u32> = None;
     for n in order {
         let (Some(batch), before) = (at(batches, n), furthest.and_then(|f| at(batches, f))) else {

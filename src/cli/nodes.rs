@@ -1,4 +1,4 @@
-//! What `ls`, `cat`, `find` and `tree` have in common: NODE arguments, formats, and nodes as JSON.
+//! Code shared by `ls`, `cat`, `find` and `tree`: ENTRY arguments, formats, and nodes as JSON.
 
 use super::common::Common;
 use super::console::{Console, Paint, Tone};
@@ -64,14 +64,14 @@ impl<'a> NodeJson<'a> {
     }
 }
 
-/// Writes nodes as one document or one a line, as they come.
+/// Streams nodes as one JSON document or as JSON lines.
 pub(crate) struct JsonNodes {
     document: bool,
     any: bool,
 }
 
 impl JsonNodes {
-    /// Begins; with a document around the nodes when the format is `json`.
+    /// Opens the enclosing document if the format is `json`.
     pub(crate) fn begin(format: NodeFormat, out: &mut dyn Write) -> io::Result<Self> {
         let document = format == NodeFormat::Json;
         if document {
@@ -101,8 +101,8 @@ impl JsonNodes {
     }
 }
 
-/// Reads the state of a path and answers from the root of its tree. `show` returns whether part of the
-/// answer was missing.
+/// Reads the state at `path` and calls `show` at the root of its tree. `show` returns whether part of the request
+/// failed.
 pub(crate) fn answer(path: &Path, common: &Common, show: impl FnOnce(Here<'_>) -> Result<bool, Failure>) -> Answer {
     // The process is about to exit, and freeing millions of partitions is slow.
     let state = ManuallyDrop::new(common.read(path)?);
@@ -110,7 +110,7 @@ pub(crate) fn answer(path: &Path, common: &Common, show: impl FnOnce(Here<'_>) -
     Ok(Outcome { failed, ..Outcome::of(state.problems()) })
 }
 
-/// A tree, and the directory of it that paths without a slash at their head begin at.
+/// A tree and the working directory for relative paths.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Here<'a> {
     pub(crate) tree: Tree<'a>,
@@ -119,18 +119,17 @@ pub(crate) struct Here<'a> {
 }
 
 impl<'a> Here<'a> {
-    /// At the root.
     pub(crate) fn root(tree: Tree<'a>) -> Self {
         Self { tree, at: "/" }
     }
 
-    /// A path that was typed here, from the root.
+    /// Resolves a typed path against the working directory.
     pub(crate) fn absolute<'p>(&self, typed: &'p str) -> Cow<'p, str> {
         if typed.starts_with('/') { typed.into() } else { format!("{}/{typed}", self.at.trim_end_matches('/')).into() }
     }
 
-    /// The nodes that arguments lead to, paths or names of objects, each argument with its own; what leads nowhere is
-    /// reported on stderr and makes the second value true.
+    /// Resolves each argument, a path or object name, to its nodes. Arguments with no match are reported on stderr and
+    /// set the returned flag.
     pub(crate) fn resolve<'p>(
         &self,
         arguments: &'p [String],
@@ -160,24 +159,22 @@ impl<'a> Here<'a> {
     }
 }
 
-/// Says that a node has nothing to print of its own.
 pub(crate) fn complain_of_directory(path: &str, console: &mut Console<'_>) {
     let _ = writeln!(console.err, "kraftlens: {path}: is a directory");
     let _ = writeln!(console.err, "hint: `kraftlens ls` lists what is in it, `tree` shows all below it");
 }
 
-/// Says that there is nothing below a node.
 pub(crate) fn complain_of_no_folder(path: &str, console: &mut Console<'_>) {
     let _ = writeln!(console.err, "kraftlens: {}: not a directory", Escaped(path));
 }
 
-/// Says that Kafka's shell has no such node.
+/// Reports that a node is not in Kafka's tree.
 pub(crate) fn complain_of_no_kafka_text(path: &str, console: &mut Console<'_>) {
     let what = format!("{path} is not in Kafka's tree, so it cannot be printed in Kafka's format");
     complain(&Error::new(ErrorKind::Usage(what), Place::default()), console.err);
 }
 
-/// Kafka's text: as it is into a file or pipe, escaped line by line on a terminal.
+/// Prints Kafka's text: verbatim to a file or pipe, and escaped line by line on a terminal.
 pub(crate) fn kafka_text(text: &str, console: &mut Console<'_>) -> io::Result<()> {
     if !console.terminal {
         return writeln!(console.out, "{text}");
@@ -188,13 +185,13 @@ pub(crate) fn kafka_text(text: &str, console: &mut Console<'_>) -> io::Result<()
     Ok(())
 }
 
-/// Fields as lines: names padded so that the values of one block are below each other.
+/// Writes one field per line, padding names so that the values in a block line up.
 pub(crate) fn write_fields(fields: &Fields, indent: usize, paint: Paint, out: &mut dyn Write) -> io::Result<()> {
     let lines = fields.lines();
     let mut widths = Vec::with_capacity(lines.len());
     let mut rest = lines.as_slice();
     while let Some(first) = rest.first() {
-        // A block: what is nested at least as deep; only its own level counts for the width.
+        // A block is the run of lines at this depth or deeper. Only lines at this depth affect its width.
         let same = rest.iter().position(|line| line.depth < first.depth).unwrap_or(rest.len());
         let block = rest.get(..same).unwrap_or_default();
         let width = width_of(block, first.depth);
@@ -202,7 +199,7 @@ pub(crate) fn write_fields(fields: &Fields, indent: usize, paint: Paint, out: &m
         widths.extend(std::iter::repeat_n((first.depth, width), next));
         rest = rest.get(next..).unwrap_or_default();
     }
-    // The outermost block continues after nested ones with the width it began with.
+    // The outermost block keeps the same width across nested blocks.
     let outer = width_of(&lines, 0);
     for (line, (depth, width)) in lines.iter().zip(widths) {
         let width = if depth == 0 { outer } else { width };
@@ -221,8 +218,8 @@ pub(crate) fn write_fields(fields: &Fields, indent: usize, paint: Paint, out: &m
     Ok(())
 }
 
-/// The widest label of a level that has a value beside it. All keys of Kafka's configs count; what is still
-/// longer is a name that somebody chose, and leaves its line ragged rather than all others wide.
+/// The width of the widest label at `depth` that has a value. The limit fits all of Kafka's config keys. Longer,
+/// user-chosen names overflow instead of widening every line.
 fn width_of(lines: &[TextLine], depth: usize) -> usize {
     const WIDEST: usize = 64;
     lines
@@ -234,9 +231,10 @@ fn width_of(lines: &[TextLine], depth: usize) -> usize {
         .unwrap_or(0)
 }
 
-/// What is beside a name in a listing: what needs eyes, and what a file or problem is.
+/// The note next to a name in a listing: anything that needs attention, or a description of an ignored file or a
+/// problem.
 pub(crate) fn note(tree: &Tree<'_>, node: &Node) -> Option<(Tone, String)> {
-    // That of a plain directory counts what is in it.
+    // Skip plain directories, whose notes only count their contents.
     node.object()?;
     let note = tree.note(node);
     let tone = match note.sign {

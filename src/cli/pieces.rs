@@ -1,19 +1,19 @@
-//! Output written on all cores and printed in order, in little memory however long the rows are.
+//! Formats output in parallel and prints it in order, using little memory even for long rows.
 
 use rayon::prelude::*;
 use std::io;
 use std::ops::Range;
 
-/// When a piece is long enough to be printed, in bytes.
+/// The size in bytes at which a piece is ready to print.
 pub(crate) const LONG: usize = 128 << 10;
 
-/// A text with room for some rows: to grow costs more than to write.
+/// Preallocates a buffer for `rows`, since growing it costs more than filling it.
 pub(crate) fn room_for(rows: &Range<usize>) -> String {
     String::with_capacity(rows.len().saturating_mul(512))
 }
 
-/// Makes pieces of some rows and prints each with the end of its rows. `make` may stop before the end of its range, best
-/// as soon as a piece is [`LONG`]; it makes at least one row.
+/// Formats `rows` in parallel pieces and passes each to `print` in order, with its end row. `make` must format at least
+/// one row and may stop early, ideally once the piece reaches [`LONG`] bytes.
 pub(crate) fn in_order<T: Send>(
     rows: Range<usize>,
     make: &(dyn Fn(Range<usize>) -> (T, usize) + Sync),
@@ -45,7 +45,7 @@ pub(crate) fn in_order<T: Send>(
     Ok(())
 }
 
-/// Makes the next output on other threads while this one prints: the reader of a pipe keeps it waiting.
+/// Runs `make` on other threads while this one prints, since writing to a pipe can block.
 pub(crate) fn while_printing<T: Send>(
     print: impl FnOnce() -> io::Result<()>,
     make: impl FnOnce() -> Vec<T> + Send,

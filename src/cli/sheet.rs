@@ -1,4 +1,4 @@
-//! Rows as text, CSV and JSON. Values are written where they are in the answer, on all cores.
+//! Prints rows as text, CSV or JSON. Values are written directly into output buffers, in parallel.
 
 use super::console::{Console, Tone};
 use super::json::VERSION;
@@ -10,12 +10,12 @@ use rayon::prelude::*;
 use std::io;
 use std::ops::Range;
 
-/// Rows that are written before somebody looks how long they are.
+/// The number of rows written between checks of the page size.
 const STEP: usize = 16;
-/// Rows of text that share the widths of columns, unless they take more than so many bytes.
+/// Limits, in rows and bytes, on a batch of text rows that share column widths.
 const BATCH: usize = 1 << 14;
 const BATCH_BYTES: usize = 8 << 20;
-/// What a column keeps when a terminal is too narrow.
+/// The width below which a column is not shrunk on a narrow terminal.
 const NARROWEST: usize = 8;
 const GAP: usize = 2;
 
@@ -29,26 +29,26 @@ impl From<&Field> for Column {
     }
 }
 
-/// What is printed, but for the rows.
+/// The format and columns of a table to print.
 pub(crate) struct Sheet<'s> {
     pub(crate) format: ListFormat,
-    /// Keys of a JSON document: the kind, and the name of its rows.
+    /// For a JSON document, the value of `kind` and the key of the row array.
     pub(crate) document: [&'static str; 2],
     pub(crate) columns: &'s [Column],
     pub(crate) reveal: bool,
 }
 
-/// Some rows, one after the other.
+/// A buffer of consecutive formatted rows.
 pub(crate) struct Page<'s> {
     sheet: &'s Sheet<'s>,
     text: String,
-    /// Where cells end.
+    /// The end position of each cell in `text`.
     ends: Vec<usize>,
     column: usize,
 }
 
 impl Page<'_> {
-    /// Adds a cell; the last one of a row ends it.
+    /// Appends a cell, and ends the row after its last column.
     #[inline(always)]
     pub(crate) fn cell(&mut self, write: impl FnOnce(&mut dyn Sink)) {
         let Sheet { format, columns, reveal, .. } = *self.sheet;
@@ -73,7 +73,7 @@ impl Page<'_> {
                     guard(&mut self.text, from, *kind);
                 }
                 if is_first && is_last && is_empty {
-                    // An empty line would be no row.
+                    // An empty line would not be read as a row.
                     self.text.push_str("\"\"");
                 }
                 self.text.push(if is_last { '\n' } else { ',' });
@@ -85,7 +85,7 @@ impl Page<'_> {
         self.end_cell();
     }
 
-    /// Adds the cell of the row before.
+    /// Repeats the cell from the previous row.
     pub(crate) fn again(&mut self) {
         let above = self.ends.len().saturating_sub(self.sheet.columns.len());
         let end = |cell: Option<usize>| cell.and_then(|cell| self.ends.get(cell)).copied().unwrap_or_default();
@@ -109,11 +109,11 @@ impl Page<'_> {
     }
 }
 
-/// Makes text that begins somewhere a cell of its own, and no formula. Line ends are escaped before.
+/// Quotes `text[from..]` as a CSV cell and prevents formula injection. Line breaks are already escaped.
 fn guard(text: &mut String, from: usize, kind: Type) {
     let cell = text.get(from..).unwrap_or_default();
-    // What a spreadsheet would take for a formula becomes text by an apostrophe before it. Text that begins with an
-    // apostrophe gets one too, so that taking one away always gives the text.
+    // A leading apostrophe stops spreadsheets from evaluating a formula. Text that starts with an apostrophe gets one
+    // too, so that removing one always restores the original.
     let formula = cell.starts_with(['=', '+', '-', '@', '\'']) && cell.parse::<f64>().is_err();
     let quoted = cell.bytes().any(|byte| matches!(byte, b'"' | b','));
     let marks = quoted && !matches!(kind, Type::Numbers | Type::Ids) && cell.contains('"');
@@ -134,7 +134,7 @@ fn guard(text: &mut String, from: usize, kind: Type) {
 }
 
 impl Sheet<'_> {
-    /// Prints so many rows; `write` adds the cells of some of them to a page.
+    /// Prints `rows` rows. `write` adds the cells for a range of rows to a page.
     pub(crate) fn print(
         &self,
         rows: usize,
@@ -188,8 +188,7 @@ impl Sheet<'_> {
     }
 }
 
-/// The widths of columns of text. They are those of the first rows; should a later row need more, its column is wider
-/// from there on.
+/// Column widths for text output. They are based on the first rows and grow if later rows need more space.
 struct Widths<'s> {
     columns: &'s [Column],
     widths: Vec<usize>,
@@ -198,7 +197,7 @@ struct Widths<'s> {
 
 impl<'s> Widths<'s> {
     fn new(columns: &'s [Column], console: &Console<'_>) -> Self {
-        // Into a file or pipe nothing is cut.
+        // Output to a file or pipe is never truncated.
         let screen = console.terminal.then(terminal_size::terminal_size).flatten();
         let widths = columns.iter().map(|Column(name, _)| name.len()).collect();
         Self { columns, widths, screen: screen.map(|(width, _)| usize::from(width.0)) }
@@ -221,7 +220,7 @@ impl<'s> Widths<'s> {
         }
     }
 
-    /// Takes from the widest columns that can be cut until all fit.
+    /// Shrinks the widest non-numeric columns until the table fits.
     fn fit(&mut self, screen: usize) {
         let gaps = self.columns.len().saturating_sub(1).saturating_mul(GAP);
         let room = screen.saturating_sub(gaps);
@@ -240,7 +239,7 @@ impl<'s> Widths<'s> {
         }
     }
 
-    /// Prints rows under the widths that they need, the first ones under the names of the columns.
+    /// Widens the columns as needed and prints the rows, after a header if `is_first`.
     fn print(&mut self, pages: &[Page<'_>], is_first: bool, console: &mut Console<'_>) -> io::Result<()> {
         self.grow(pages);
         if is_first {
@@ -280,12 +279,12 @@ impl<'s> Widths<'s> {
     }
 }
 
-/// The width of an escaped text; most are ASCII, and there are millions.
+/// The display width of an escaped cell, with a fast path for ASCII.
 fn cell_width(cell: &str) -> usize {
     if cell.is_ascii() { cell.len() } else { display_width(cell) }
 }
 
-/// A text of at most so many columns, an ellipsis at the end when something is left out.
+/// Truncates text to `width` columns, ending in an ellipsis if shortened.
 fn cut(text: &str, width: usize) -> String {
     if display_width(text) <= width {
         return text.to_owned();

@@ -1,4 +1,4 @@
-//! `tree`: nodes with all that is in them.
+//! `tree`: prints nodes recursively.
 
 use super::common::{At, Common};
 use super::console::{Console, Paint, Tone};
@@ -109,20 +109,20 @@ pub(crate) fn show(args: &TreeArgs, here: Here<'_>, console: &mut Console<'_>) -
 }
 
 const INDENT: &str = "  ";
-/// Between two fields.
+/// The separator between fields.
 const GAP: &str = "  ";
 
-/// Kafka's layout with readable values: the fields of an object are beside its name, those without a value left out.
-/// Of a partition it says something that there is no leader.
+/// Kafka's layout with readable values. An object's fields follow its name. Empty fields are omitted, except for a
+/// partition's default columns, where a missing leader matters.
 struct Text<'a> {
     tree: Tree<'a>,
     paint: Paint,
 }
 
 impl<'a> Text<'a> {
-    /// Everything below a directory, or a leaf by itself. Many objects are written side by side.
+    /// Writes a leaf, or everything below a directory. Children are formatted in parallel.
     fn write(&self, node: &Node, depth: usize, out: &mut dyn Write) -> io::Result<()> {
-        /// The most partitions of a topic that is written at once.
+        /// Topics with up to this many partitions are formatted in one piece.
         const AT_ONCE: usize = 4096;
         if !node.is_directory() {
             let mut text = String::new();
@@ -138,7 +138,7 @@ impl<'a> Text<'a> {
         };
         let children = self.tree.children(node);
         let make = |range: Range<usize>| {
-            // A topic takes much more than a line, and to grow costs more than to write.
+            // Preallocate: a topic takes many lines, and growing the buffer costs more than filling it.
             let (mut text, mut end) = (String::with_capacity(LONG.saturating_mul(2)), range.start);
             for child in children.get(range).unwrap_or_default() {
                 end = end.saturating_add(1);
@@ -170,7 +170,7 @@ impl<'a> Text<'a> {
             false => out.push_str(&quote(&child.name)),
         }
         out.push(':');
-        // The fields of a partition say it.
+        // A partition's fields already show what its note would.
         if !matches!(child.node, Node::Partition(..) | Node::TopicField(..))
             && let Some((tone, note)) = nodes::note(&self.tree, &child.node)
         {
@@ -197,7 +197,8 @@ impl<'a> Text<'a> {
         }
     }
 
-    /// What is below a topic. To make nodes of millions of partitions would take longer than to write them.
+    /// Writes a topic's children directly. Creating nodes for millions of partitions would be slower than printing
+    /// them.
     fn topic(&self, by: TopicsBy, topic: &'a Topic, depth: usize, out: &mut String) {
         let fields = shown(Kind::Partition);
         self.tree.state().image().records().prefetch_partitions(topic);
@@ -223,7 +224,7 @@ impl<'a> Text<'a> {
         }
     }
 
-    /// What a leaf holds, on a line that began before, and the end of the line.
+    /// Appends a leaf's contents and a newline. The current line starts at `begin`.
     fn leaf(&self, node: &Node, depth: usize, begin: usize, out: &mut String) {
         match (self.tree.object(node), node) {
             (Some(object), Node::Partition(..) | Node::Object(_) | Node::DecommissionedController(_)) => {
@@ -234,7 +235,7 @@ impl<'a> Text<'a> {
         }
     }
 
-    /// Fields of an object, as many on a line as fit, and the end of the line.
+    /// Appends an object's fields, wrapping as needed, and a newline.
     fn fields(&self, object: &Object<'_>, fields: &[&Field], depth: usize, mut begin: usize, out: &mut String) {
         const WIDTH: usize = 100;
         let is_single = fields.len() < 2;
@@ -267,7 +268,7 @@ impl<'a> Text<'a> {
     }
 }
 
-/// The fields of a kind that are in the tree: those that its records say, and that are not part of its name.
+/// The fields shown in the tree: those that are neither derived nor part of the object's name.
 fn shown(kind: Kind) -> Vec<&'static Field> {
     kind.fields().filter(|field| !field.is_derived() && !field.identity).collect()
 }
@@ -276,7 +277,7 @@ fn indent(depth: usize, out: &mut String) {
     (0..depth).for_each(|_| out.push_str(INDENT));
 }
 
-/// The shell's own form (`TreeCommandHandler`): leaves' texts indented below their names.
+/// Prints in the shell's format (`TreeCommandHandler`), with each leaf's text indented below its name.
 fn kafka(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Console<'_>) -> io::Result<()> {
     let blanks = INDENT.repeat(depth);
     if !node.is_directory() {

@@ -1,7 +1,7 @@
-//! Snapshots of one id that are in several copies: they should hold one state.
+//! Checks that snapshots with the same id contain the same state in every copy.
 //!
-//! Each node writes its own, of the same records, so the bytes differ and the content does not. Where it
-//! does, nodes that start from them stay different, and their logs need not show it.
+//! Each node writes its own snapshot from the same records, so the bytes differ but the content should not. If it does,
+//! nodes that start from them diverge permanently, even if their logs agree.
 
 use crate::diff::{Difference, Selection, diff};
 use crate::ids::{Epoch, Offset};
@@ -12,36 +12,36 @@ use std::convert::Infallible;
 use std::path::Path;
 use std::sync::Arc;
 
-/// The most differing objects that are named.
+/// The maximum number of differing objects listed.
 const NAMED: usize = 10;
 
-/// Two snapshots of one id with different content.
+/// Two snapshots with the same id but different content.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unequal {
-    /// The offset that both end before.
+    /// Their end offset, exclusive.
     pub end: Offset,
     /// The epoch in their names.
     pub epoch: Epoch,
-    /// The first copy that has one, and the other.
+    /// The first copy that has the snapshot, and the copy that differs.
     pub copies: (usize, usize),
     /// How many objects differ.
     pub objects: u64,
-    /// The nodes in the tree of the first ten.
+    /// The tree paths of the first ten.
     pub named: Vec<String>,
 }
 
-/// A copy, and a snapshot that it has.
+/// The index of a copy, and the path of one of its snapshots.
 type Copied = (usize, Arc<Path>);
 
-/// Holds the snapshots of all copies against the first of the same id. Those that cannot be read whole
-/// are left out: what they lack is damage and no difference.
+/// Compares each snapshot with the first one that has the same id. Skips damaged snapshots, so that damage is not
+/// reported as a difference.
 pub(super) fn unequal(copies: &[(usize, &Log)], options: &Options) -> Vec<Unequal> {
     let mut by_id: BTreeMap<(Offset, Epoch), Vec<Copied>> = BTreeMap::new();
     for (at, log) in copies {
         let used = log.checkpoint().map(|file| file.path());
         let passed = log.passed_over().iter().map(|file| &file.path);
         for path in used.into_iter().chain(passed) {
-            // The one at 0-0 is what format wrote on each node by itself.
+            // format writes the 0-0 snapshot independently on each node.
             if let Some(FileKind::Checkpoint { end, epoch }) = FileKind::of_finished_checkpoint(path)
                 && end > Offset(0)
             {
@@ -73,7 +73,6 @@ pub(super) fn unequal(copies: &[(usize, &Log)], options: &Options) -> Vec<Unequa
                 }
                 Ok::<_, Infallible>(())
             };
-            // Nothing stops it.
             let Ok(()) = diff(&held, &state, &Selection::of_snapshot(), &mut count);
             if objects > 0 {
                 found.push(Unequal { end, epoch, copies: (first, other), objects, named });

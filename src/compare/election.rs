@@ -1,11 +1,11 @@
-//! Whether the disks at hand can elect a leader.
+//! Whether the given copies can elect a leader.
 
 use super::Copy;
 use crate::ids::{NodeId, Uuid};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Who votes. In a dynamic quorum that is a node with one certain disk.
+/// The voters. In a dynamic quorum, a voter is identified by node id and directory id.
 #[derive(Debug)]
 pub(super) struct Votes {
     pub(super) voters: BTreeSet<NodeId>,
@@ -13,14 +13,14 @@ pub(super) struct Votes {
 }
 
 impl Votes {
-    /// Those that a copy knows.
+    /// The voters according to a copy.
     pub(super) fn of(copy: &Copy<'_>) -> Self {
         let set = copy.state.image().quorum().voters();
         let known = set.into_iter().flat_map(|set| &set.voters).filter(|voter| voter.directory != Uuid::ZERO);
         Self { voters: copy.voters(), directories: known.map(|voter| (voter.id, voter.directory)).collect() }
     }
 
-    /// The voter whose disk a copy is.
+    /// The voter that owns this copy, if any.
     pub(super) fn voter(&self, copy: &Copy<'_>) -> Option<NodeId> {
         let node = copy.node().filter(|node| self.voters.contains(node))?;
         let is_other = self.directories.get(&node).zip(copy.directory()).is_some_and(|(wanted, own)| *wanted != own);
@@ -28,31 +28,31 @@ impl Votes {
     }
 }
 
-/// The votes that some copies have among them.
+/// The votes available among the copies.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Election {
-    /// All voters; none where nothing names them.
+    /// All voters; empty if unknown.
     pub voters: Vec<NodeId>,
-    /// Those whose disk is here.
+    /// Voters whose disk is here.
     pub here: Vec<NodeId>,
-    /// How many of them elect a leader; 0 where it is not known whose disks these are.
+    /// The votes needed to elect a leader; 0 if the voters or the owners of the disks are unknown.
     pub needed: usize,
-    /// Copies of voters on another disk than the voter has: those only observe.
+    /// Copies with a voter's node id but a different directory id. They can only be observers.
     pub other_disk: Vec<usize>,
-    /// Voters whose disk is in the machine of another one.
+    /// Voters whose disk is in another voter's machine.
     pub swapped: Vec<NodeId>,
-    /// Nodes that were voters, and are neither that nor brokers.
+    /// Former voters that are not brokers either.
     pub removed: Vec<NodeId>,
     /// Controllers that never had a vote.
     pub observers: Vec<NodeId>,
-    /// The disks of the voters, in a dynamic quorum.
+    /// The directory ids of the voters, in a dynamic quorum.
     pub directories: BTreeMap<NodeId, Uuid>,
 }
 
 impl Election {
-    /// Counts the votes, by the voters that the furthest copy knows.
+    /// Counts the votes, using the voter set of the furthest copy.
     pub(super) fn of(furthest: &Copy<'_>, members: &[usize], copies: &[Copy<'_>]) -> Self {
         let votes = Votes::of(furthest);
         let image = furthest.state.image();
@@ -95,14 +95,13 @@ impl Election {
         }
     }
 
-    /// Whether those that are here elect a leader; also so where that is not known.
+    /// Whether the voters that are here can elect a leader. True if unknown.
     pub fn is_possible(&self) -> bool {
         self.here.len() >= self.needed
     }
 }
 
-/// The voters that nodes of a static quorum have in their quorum-state, with the copies that have them. Nothing where all
-/// have the same.
+/// Groups the copies of a static quorum by the voter list in their quorum-state. Empty if all agree.
 // Kafka: QuorumState of 3.x refuses to start with other voters in its configuration.
 pub(super) fn voter_lists(members: &[usize], copies: &[Copy<'_>]) -> Vec<(Vec<NodeId>, Vec<usize>)> {
     let all = members.iter().filter_map(|at| Some((*at, copies.get(*at)?)));

@@ -1,4 +1,4 @@
-//! Where two histories part, and whether that is a tail that a new leader overrules or two quorums.
+//! Finds where two histories diverge, and distinguishes an uncommitted tail from a split brain.
 
 use super::{Copy, Overlap, overlap};
 use crate::ids::{NodeId, Offset};
@@ -6,20 +6,19 @@ use crate::image::EpochLeader;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Two histories that part.
+/// Two histories that diverge.
 #[derive(Clone, Debug)]
 pub struct Fork {
-    /// The furthest copy of the one.
+    /// The furthest copy of the first history.
     pub left: usize,
-    /// The furthest copy of the other.
+    /// The furthest copy of the second history.
     pub right: usize,
     /// What they share, and the first record that differs.
     pub overlap: Overlap,
-    /// What is to be made of it.
     pub reading: Reading,
-    /// Why, in words.
+    /// The evidence for `reading`.
     pub reasons: Vec<String>,
-    /// The copy whose side continues under a leader that no majority of the voters before the fork chose.
+    /// The copy whose side continues under a leader elected without a majority of the pre-fork voters.
     pub usurped: Option<usize>,
 }
 
@@ -30,11 +29,11 @@ impl Fork {
     }
 }
 
-/// What a fork is.
+/// The interpretation of a fork.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reading {
-    /// One side has a tail that nothing proves to be committed; a node with it cuts it off when it
-    /// follows the other side's leader.
+    /// One side has a tail that is not known to be committed. The node truncates it when it follows the other side's
+    /// leader.
     UncommittedTail {
         /// The copy with the tail.
         copy: usize,
@@ -43,10 +42,10 @@ pub enum Reading {
     SplitBrain,
 }
 
-/// Whether one node continues in two histories. A node that drops the tail of an old leader writes no more of it, so that
-/// one of the two was started from a copy of the other.
+/// Whether the same node continues in both histories. A node that truncates an old leader's tail never extends it, so
+/// one history must have started from a copy of the other.
 pub(super) fn are_clones(left: &[&Copy<'_>], right: &[&Copy<'_>]) -> bool {
-    /// A leader that lost the others gives up long before.
+    /// An isolated leader resigns well within this many milliseconds.
     const MEANWHILE: i64 = 60_000;
     let (Some(l), Some(r)) = (left.first(), right.first()) else { return false };
     let Some(difference) = overlap(l.log, r.log).difference else { return false };
@@ -76,9 +75,9 @@ pub(super) fn are_clones(left: &[&Copy<'_>], right: &[&Copy<'_>]) -> bool {
 
 type Sides<'c, 'a> = (Vec<&'c Copy<'a>>, Vec<&'c Copy<'a>>);
 
-/// Reads a fork; nothing when the two do not differ. The left one goes further.
-// Raft: any two majorities of one set of voters share a voter, an epoch has one leader, and a leader
-// has every committed record. Each reason for two histories is a breach of one of these.
+/// Classifies a fork; `None` if the two do not differ. The left copy is the one further ahead.
+// Raft: any two majorities of a voter set overlap, an epoch has one leader, and a leader has every committed record.
+// Each proof of a split brain is a violation of one of these.
 pub(super) fn read(
     (left, l): (usize, &Copy<'_>),
     (right, r): (usize, &Copy<'_>),
@@ -95,7 +94,7 @@ pub(super) fn read(
         ));
     }
     let (of_left, of_right) = (election(l, at), election(r, at));
-    // Later ones prove nothing: the voters may have been changed one by one.
+    // Later elections prove nothing: the voters may have been replaced one by one.
     if let (Some(one), Some(other)) = (of_left, of_right)
         && apart(one, other)
     {
@@ -109,7 +108,7 @@ pub(super) fn read(
             list(&other.granting),
         ));
     }
-    // Above all a node that was started with other voters in its configuration, and led them alone.
+    // The typical case is a node that was started with a different voter list and elected itself.
     let sides = [(left, l, of_left), (right, r, of_right)];
     let mut few = sides.into_iter().filter_map(|(side, copy, leader)| {
         let leader = leader.filter(|leader| !leader.granting.is_empty())?;
@@ -143,7 +142,7 @@ pub(super) fn read(
     }
     let reading = if proofs.is_empty() { Reading::UncommittedTail { copy: right } } else { Reading::SplitBrain };
     let mut reasons = proofs;
-    // Kafka: a follower cuts its log where the epochs of the leader's end, and takes what is before that for the same.
+    // Kafka: a follower truncates where its epochs diverge from the leader's, and assumes that earlier records match.
     if difference.left.1 == difference.right.1 {
         reasons.push(
             "a restart does not fix it: Kafka compares epochs, not records, and each copy would keep its own"
@@ -171,8 +170,8 @@ fn election<'a>(copy: &Copy<'a>, from: Offset) -> Option<&'a Arc<EpochLeader>> {
     })
 }
 
-/// The voters of a static quorum as they were known before an offset. Those of a dynamic one may have been changed
-/// by records since.
+/// The voters of a static quorum before offset `at`. `None` for a dynamic quorum, whose voters may have changed since
+/// the last election.
 fn before<'a>(copy: &Copy<'a>, at: Offset) -> Option<&'a [NodeId]> {
     let quorum = copy.state.image().quorum();
     let earlier = |leader: &&Arc<EpochLeader>| {
@@ -184,7 +183,7 @@ fn before<'a>(copy: &Copy<'a>, at: Offset) -> Option<&'a [NodeId]> {
     Some(&known.voters)
 }
 
-/// Whether two elections cannot be of one quorum: no node voted for both.
+/// Whether no node voted in both elections, so that they cannot belong to one quorum.
 fn apart(one: &EpochLeader, other: &EpochLeader) -> bool {
     let voted: BTreeSet<NodeId> = one.granting.iter().copied().collect();
     !voted.is_empty() && !other.granting.is_empty() && !other.granting.iter().any(|node| voted.contains(node))

@@ -1,5 +1,5 @@
-//! Which copies are of one cluster. Their records say so, and cluster.id only where they are silent: ids are copied
-//! from web pages, kept when a cluster is formatted again, and written in several ways.
+//! Groups copies by cluster. The records decide, and cluster.id is only a fallback: ids get copied from web pages,
+//! reused when a cluster is reformatted, and written in different forms.
 
 use super::Copy;
 use super::overlap::overlap;
@@ -7,37 +7,37 @@ use crate::ids::{NodeId, Offset, Timestamp};
 use serde::Serialize;
 use std::collections::BTreeSet;
 
-/// Two clusters with one cluster.id, by their places among the clusters.
+/// Two clusters with the same cluster.id, as indexes into the list of clusters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Namesakes {
-    /// The one whose log begins first; of two that begin alike the one that ends first.
+    /// The one whose log begins first or, if they share a beginning, ends first.
     pub older: usize,
     /// The other.
     pub newer: usize,
-    /// What they have to do with each other.
+    /// How they are related.
     pub relation: Relation,
     /// The last offset that they have in common.
     pub last_common: Option<Offset>,
 }
 
-/// What two clusters with one cluster.id have to do with each other.
+/// How two clusters with the same cluster.id are related.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Relation {
     /// One ended before the other began.
     Replaced,
-    /// The same, and of one node: it was formatted again.
+    /// One ended before the other began, on the same single node: it was reformatted.
     FormattedAgain,
-    /// They begin alike: one continued from a copy of the other.
+    /// They share a beginning: one continued from a copy of the other.
     Cloned,
-    /// Nothing: the id was given twice.
+    /// Unrelated: the id was used twice.
     Strangers,
 }
 
-/// What the records of two copies say.
+/// Whether two copies belong to the same cluster, judging by their records.
 #[derive(PartialEq, Eq)]
 enum Kinship {
     Same,
@@ -45,14 +45,14 @@ enum Kinship {
     Unknown,
 }
 
-/// The cluster.id as it was meant: some installations of 3.7 wrote `Some(id)`.
+/// Normalizes a cluster.id: some installations of 3.7 wrote `Some(id)`.
 pub(super) fn plain(id: &str) -> Option<&str> {
     let id = id.trim();
     let id = id.strip_prefix("Some(").and_then(|id| id.strip_suffix(')')).unwrap_or(id);
     (!id.is_empty()).then_some(id)
 }
 
-/// The copies by their clusters, those with an id first.
+/// Groups the copies by cluster. Clusters with an id come first.
 pub(super) fn group(copies: &[Copy<'_>]) -> Vec<Vec<usize>> {
     let id = |at: usize| copies.get(at).and_then(Copy::cluster).and_then(plain);
     let mut order: Vec<usize> = (0..copies.len()).collect();
@@ -97,10 +97,10 @@ fn kinship(one: &Copy<'_>, other: &Copy<'_>) -> Kinship {
     let shared = overlap(one.log, other.log);
     let ids = one.cluster().and_then(plain).zip(other.cluster().and_then(plain));
     match shared.difference {
-        // A meta.properties may be of another cluster, and the log still the same. Two that part are of two.
+        // Different ids alone may be a wrong meta.properties. If the logs also diverge, these are two clusters.
         Some(_) if ids.is_some_and(|(one, other)| one != other) => Kinship::Other,
         _ if shared.same > 0 => Kinship::Same,
-        // Both have the first record of all, and it is another one.
+        // The logs differ in their very first record.
         Some(difference) if difference.offset == Offset(0) => {
             let apart = |(from, to): (Timestamp, Timestamp), (since, until)| to < since || until < from;
             let times = one.times().zip(other.times());
@@ -150,7 +150,7 @@ pub(super) fn namesakes(groups: &[Vec<usize>], copies: &[Copy<'_>]) -> Vec<Names
             };
             let (older, newer) = if first { (at, other_at) } else { (other_at, at) };
             let ended = if first { span.1 < other_span.0 } else { other_span.1 < span.0 };
-            // One took the place of the other only where a node was in both.
+            // It is a replacement only if some node was in both.
             let relation = match ended && !nodes.is_disjoint(other_nodes) {
                 _ if last_common.is_some() => Relation::Cloned,
                 true if nodes == other_nodes && nodes.len() == 1 => Relation::FormattedAgain,

@@ -1,9 +1,9 @@
-//! The copies of one log that several nodes or backups hold: what they share, where they part, what of
-//! them may never have been committed, and which to keep.
+//! Compares copies of a log from several nodes or backups: what they share, where they diverge, what may be
+//! uncommitted, and which copy to keep.
 //!
-//! Nothing on disk says what was committed. What is certain: a snapshot holds only committed records,
-//! and what a majority of the voters has of the newest leader's epoch is committed (Raft, as
-//! `KafkaRaftClient` has it). The rest is reported as possible, not as fact.
+//! The high watermark is not stored on disk. Two things are certain: a snapshot contains only committed records, and
+//! records of the newest epoch that a majority of the voters has are committed (Raft, as `KafkaRaftClient` implements
+//! it). Anything else is reported only as a possibility.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -32,31 +32,31 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// What copies have to do with each other. Copies are named by their place in the list that was given.
+/// How the copies relate. A copy is identified by its index in the input.
 #[derive(Clone, Debug)]
 pub struct Comparison {
-    /// Copies by the cluster that their records are of, and by cluster.id where those do not say.
+    /// The copies grouped by cluster, based on their records or else on cluster.id.
     pub clusters: Vec<Cluster>,
-    /// Different clusters that have one cluster.id.
+    /// Different clusters with the same cluster.id.
     pub namesakes: Vec<Namesakes>,
-    /// Copies of one directory.id: the same disk at two times.
+    /// Pairs with the same directory.id: one disk at two points in time.
     pub same_directory: Vec<(usize, usize)>,
 }
 
 /// Copies of one cluster.
 #[derive(Clone, Debug)]
 pub struct Cluster {
-    /// Its id, when a meta.properties names it.
+    /// The cluster.id from meta.properties, if any.
     pub id: Option<String>,
-    /// Every other way in which copies name it: to Kafka these are other clusters.
+    /// Other cluster.id values among the copies. Kafka treats these as different clusters.
     pub other_ids: Vec<String>,
-    /// Its histories, the furthest first. A copy is in the first that it agrees with.
+    /// Its histories, furthest first. A copy belongs to the first history that it agrees with.
     pub histories: Vec<History>,
-    /// Where histories part: each pair of them once, by their furthest copies.
+    /// One fork per pair of histories, comparing their furthest copies.
     pub forks: Vec<Fork>,
-    /// Pairs of copies that share no offset, so that nothing proves them to be of one history.
+    /// Pairs of copies with no offset in common, so that a shared history cannot be proven.
     pub unconnected: Vec<(usize, usize)>,
-    /// Snapshots of one id that hold different states.
+    /// Snapshots with the same id but different states.
     pub checkpoints: Vec<Unequal>,
     /// Which copy to keep.
     pub best: Best,
@@ -66,7 +66,7 @@ pub struct Cluster {
     pub unseen: Option<Unseen>,
     /// Whether the copies are enough to elect a leader.
     pub election: Election,
-    /// The voters of a static quorum as its nodes have them, with the copies of those, where they differ.
+    /// The voter lists of a static quorum, each with the copies that have it. Empty if all agree.
     pub voter_lists: Vec<(Vec<NodeId>, Vec<usize>)>,
 }
 
@@ -90,7 +90,7 @@ pub struct History {
 pub enum Committed {
     /// A snapshot of this copy holds them.
     Checkpoint(usize),
-    /// So many of so many voters hold them, and they are of the newest epoch.
+    /// A majority of the voters has them, and the last is from the newest epoch.
     Majority {
         /// Copies of voters that hold them.
         copies: usize,
@@ -99,7 +99,7 @@ pub enum Committed {
     },
     /// All voters hold them, so whoever is elected has them.
     AllVoters(usize),
-    /// Nothing vouches for any.
+    /// No offset is known to be committed.
     Unknown,
 }
 
@@ -109,15 +109,15 @@ pub struct Best {
     pub copy: usize,
     /// Copies of the same history that are as good.
     pub equals: Vec<usize>,
-    /// Whether another history has as good a claim, so that the operator has to choose.
+    /// Whether another history is equally good, so that the operator has to choose.
     pub is_tie: bool,
-    /// What its history has over the others; none where there is no other, or a tie.
+    /// Why its history is preferred; `None` if it is the only one or there is a tie.
     pub why: Option<String>,
-    /// What is known of it, in words.
+    /// Facts about the copy, for display.
     pub reasons: Vec<String>,
 }
 
-/// Records that a majority of the voters does not have: it can elect a leader without them, and they are lost.
+/// Records that a majority of the voters lacks. They are lost if that majority elects a leader.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -134,14 +134,14 @@ pub struct AtStake {
     pub empty: Vec<NodeId>,
 }
 
-/// Voters that could elect a leader here although too few of them have a whole log to be sure of all that was committed.
+/// The voters here could elect a leader, but too few have an intact log to guarantee all committed records.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Unseen {
     /// Voters without a copy here.
     pub absent: Vec<NodeId>,
-    /// Voters here whose log is gone, or is cut when they start.
+    /// Voters here whose log is gone, or will be truncated when they start.
     pub short: Vec<NodeId>,
 }
 
@@ -155,7 +155,7 @@ pub enum Verdict {
     Unconnected,
     /// Copies differ in a tail that was probably never committed.
     UncommittedTail,
-    /// The logs are of one history, and snapshots of one id hold different states.
+    /// The logs agree, but snapshots with the same id contain different states.
     SnapshotsDiffer,
     /// Two histories, each of which was treated as committed.
     SplitBrain,
@@ -174,17 +174,17 @@ impl Cluster {
     }
 }
 
-/// A copy, and what is asked of it all the time.
+/// A copy, with frequently used values cached.
 struct Copy<'a> {
     state: &'a State,
     log: &'a Log,
     start: Option<Offset>,
     end: Offset,
-    /// The end that is left when the node starts: Kafka cuts the log at its first damage.
+    /// The end offset after a start: Kafka truncates the log at the first damage.
     kept: Offset,
     epoch: Epoch,
     errors: u64,
-    /// Of its files, those beside the log included.
+    /// Warnings about damage, including in the files next to the log.
     warnings: u64,
 }
 
@@ -197,7 +197,7 @@ impl<'a> Copy<'a> {
         let problems = state.problems().counts();
         let end = log.end().unwrap_or(Offset(0));
         let of_checkpoint = checkpoint.and_then(crate::log::FileKind::end).unwrap_or(Offset(0));
-        // Behind damage the offsets continue, and Kafka cuts there.
+        // Stop at the first jump in offsets, where Kafka truncates a damaged log.
         let mut whole = log.segments().first().and_then(|file| match file.kind() {
             crate::log::FileKind::Segment { base } => Some(base),
             _ => None,
@@ -222,7 +222,7 @@ impl<'a> Copy<'a> {
                 .unwrap_or(Epoch(-1)),
             errors: problems
                 .filter(|(code, severity, _)| {
-                    // One that names an end which it does not have makes its copy seem to go further.
+                    // A snapshot with a wrong end offset in its name makes the copy seem further ahead.
                     *code == Code::SnapshotMismatch || *severity == Severity::Error && code.is_damage()
                 })
                 .fold(0, |sum, (.., n)| sum.saturating_add(n)),
@@ -243,7 +243,7 @@ impl<'a> Copy<'a> {
         self.log.side_files().meta_properties.as_ref()?.node_id
     }
 
-    /// What sets it apart from an equal one.
+    /// A sort key that breaks ties between equal copies.
     fn name(&self) -> (Option<NodeId>, &'a Path) {
         (self.node(), self.log.folder().unwrap_or(self.log.path()))
     }
@@ -252,7 +252,7 @@ impl<'a> Copy<'a> {
         self.log.side_files().meta_properties.as_ref()?.directory_id
     }
 
-    /// Further is a later epoch, then a greater offset.
+    /// A sort key for how far ahead the copy is: epoch, then end offset.
     fn reach(&self) -> (Epoch, Offset) {
         (self.epoch, self.end)
     }
@@ -280,8 +280,7 @@ impl<'a> Copy<'a> {
             .map(|batch| batch.header().epoch)
     }
 
-    /// The voters, by the last record that names them: of a dynamic quorum the voters record, of a
-    /// static one the last leader's.
+    /// The latest voters: from the voters record in a dynamic quorum, else from the last leader change or quorum-state.
     fn voters(&self) -> BTreeSet<NodeId> {
         let quorum = self.state.image().quorum();
         match (quorum.voters(), quorum.leaders().last()) {
@@ -304,8 +303,8 @@ pub fn parting(left: &Log, right: &Log) -> Option<Offset> {
     Some(overlap(left, right).difference?.offset)
 }
 
-/// Compares copies. Snapshots that several of them have are read again with these options, and not compared without any:
-/// that takes longer than all the rest.
+/// Compares copies. With `options`, also rereads and compares the snapshots that they share, which takes longer than
+/// everything else.
 pub fn compare<'o>(states: &[State], options: impl Into<Option<&'o Options>>) -> Comparison {
     let options = options.into();
     let copies: Vec<Copy<'_>> = states.iter().map(Copy::of).collect();
@@ -323,11 +322,11 @@ pub fn compare<'o>(states: &[State], options: impl Into<Option<&'o Options>>) ->
     }
 }
 
-/// Copies that differ in length only are together, the furthest first; with the pairs that share no offset.
+/// Groups copies that differ only in length, furthest first. Also returns the pairs that share no offset.
 fn histories(members: &[usize], copies: &[Copy<'_>]) -> (Vec<History>, Vec<(usize, usize)>) {
     let copy = |at: usize| copies.get(at);
     let mut sorted: Vec<usize> = members.to_vec();
-    // Those that go as far are in an order of their own, whatever order they came in.
+    // Break ties so that the result does not depend on the input order.
     sorted.sort_by_key(|at| copy(*at).map(|copy| (Reverse(copy.reach()), copy.name())));
     let mut histories: Vec<History> = Vec::new();
     let mut unconnected = Vec::new();
@@ -368,8 +367,8 @@ fn histories(members: &[usize], copies: &[Copy<'_>]) -> (Vec<History>, Vec<(usiz
     (histories, unconnected)
 }
 
-/// The copies of a group without clones among them. A node is in one history: where two continue with it, one of them
-/// began with a copy of the other, and these are two clusters since.
+/// Splits clones off into separate clusters. If a node continues in two histories, one of them started from a copy of
+/// the other.
 fn apart(members: &[usize], copies: &[Copy<'_>]) -> Vec<Vec<usize>> {
     let mut clusters: Vec<Vec<History>> = Vec::new();
     for history in histories(members, copies).0 {
@@ -458,7 +457,7 @@ fn members_of<'c, 'a>(history: &History, copies: &'c [Copy<'a>]) -> Vec<&'c Copy
     history.copies.iter().filter_map(|at| copies.get(*at)).collect()
 }
 
-/// Up to where the records of a history are known to be committed.
+/// Returns the offset below which a history is known to be committed, and why.
 fn committed(history: &History, forks: &[Fork], members: &[usize], copies: &[Copy<'_>]) -> (Offset, Committed) {
     let checkpoint = history
         .copies
@@ -475,7 +474,7 @@ fn committed(history: &History, forks: &[Fork], members: &[usize], copies: &[Cop
     let intact = members_of(history, copies).into_iter().find(|copy| copy.errors == 0 && copy.epoch == furthest.epoch);
     let votes = Votes::of(intact.unwrap_or(furthest));
     let voters = &votes.voters;
-    // A copy of another history holds of this one what is before the fork.
+    // A copy from another history counts only up to the fork.
     let shares = |at: usize, copy: &Copy<'_>| {
         if history.copies.contains(&at) {
             return copy.kept;
@@ -490,7 +489,7 @@ fn committed(history: &History, forks: &[Fork], members: &[usize], copies: &[Cop
         .filter_map(|at| Some((*at, copies.get(*at)?)))
         .filter_map(|(at, copy)| Some((votes.voter(copy)?, shares(at, copy))))
         .collect();
-    // Of several copies of one node the furthest.
+    // Keep only the furthest copy of each node.
     ends.sort_by_key(|(node, end)| (*node, Reverse(*end)));
     ends.dedup_by_key(|(node, _)| *node);
     ends.sort_by_key(|(_, end)| Reverse(*end));
@@ -516,8 +515,8 @@ fn committed(history: &History, forks: &[Fork], members: &[usize], copies: &[Cop
 fn best(histories: &[History], forks: &[Fork], copies: &[Copy<'_>]) -> Option<Best> {
     let one = |at: usize| copies.get(at);
     let is_whole = |at: &usize| one(*at).is_some_and(|copy| copy.errors == 0);
-    // One that a majority of the voters holds behind where it parted; else the furthest, unless only another one
-    // has a copy without damage.
+    // Prefer a history that a majority of the voters has beyond the fork. Otherwise take the furthest, unless only
+    // another one has an undamaged copy.
     let has_whole = |h: &History| h.copies.iter().any(is_whole);
     let is_usurped = |h: &History| {
         let first = h.copies.first();
@@ -588,8 +587,8 @@ fn is_agreed(history: &History, forks: &[Fork]) -> bool {
     matches!(history.because, Committed::Majority { .. }) && parted.max().is_some_and(|at| history.committed > at)
 }
 
-/// What a majority of the voters never saw: when they elect a leader among them, it is lost.
-// Kafka: KAFKA-14205; a voter grants its vote by the log that it has.
+/// Finds records that a majority of the voters lacks, and that are lost if it elects a leader.
+// Kafka: KAFKA-14205; a voter grants its vote based on the log that it has now.
 fn at_stake(best: usize, members: &[usize], copies: &[Copy<'_>]) -> Option<AtStake> {
     let best = copies.get(best)?;
     let votes = Votes::of(best);
@@ -605,7 +604,7 @@ fn at_stake(best: usize, members: &[usize], copies: &[Copy<'_>]) -> Option<AtSta
     let empty: Vec<NodeId> = nodes(&|copy| copy.end == Offset(0)).difference(&holders).copied().collect();
     let ends = members.iter().filter_map(|at| copies.get(*at)).map(|copy| copy.kept);
     let from = ends.filter(|end| *end < best.kept).max()?;
-    // After every stop the last node has a few records more: idle ones, and those of its own shutdown.
+    // After any stop, the last node has a few extra records: no-ops and those of its own shutdown.
     let is_damaged = members.iter().filter_map(|at| copies.get(*at)).any(|copy| copy.errors > 0);
     let is_stop = !is_damaged && Shutdown::of(best.log).is_some_and(|stop| stop.begin <= from);
     let matters = |record: &crate::log::Record<'_>| {
@@ -615,7 +614,8 @@ fn at_stake(best: usize, members: &[usize], copies: &[Copy<'_>]) -> Option<AtSta
     is_lost.then(|| AtStake { from, to: best.kept.plus(-1), holders: holders.into_iter().collect(), without, empty })
 }
 
-/// What is committed is on a majority of the voters, and so on one of any majority, unless a log was lost since.
+/// Checks whether committed records may exist only on absent voters. Any majority includes a voter that has them,
+/// unless a log was lost since.
 fn unseen(election: &Election, members: &[usize], copies: &[Copy<'_>]) -> Option<Unseen> {
     let absent: Vec<NodeId> = election.voters.iter().filter(|id| !election.here.contains(id)).copied().collect();
     let all = members.iter().filter_map(|at| copies.get(*at));
@@ -626,7 +626,7 @@ fn unseen(election: &Election, members: &[usize], copies: &[Copy<'_>]) -> Option
     (election.is_possible() && !absent.is_empty() && !is_sure).then_some(Unseen { absent, short })
 }
 
-/// How many records from an offset on change something: leader changes and idle records do not.
+/// Counts the records at or after `from`, excluding control and no-op records.
 pub fn changes_from(log: &Log, from: Offset) -> usize {
     changes(log, from).count()
 }

@@ -1,4 +1,4 @@
-//! Two logs read side by side: up to where they hold the same records, and the first that differs.
+//! Compares two logs record by record, up to the first difference.
 
 use crate::ids::{Epoch, Offset};
 use crate::log::{Batch, Log, Record, Records};
@@ -7,14 +7,14 @@ use crate::source::RecordRef;
 /// What two logs have in common.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Overlap {
-    /// How many records are in both and are the same.
+    /// The number of identical records.
     pub same: u64,
     /// Offset and epoch of the last of them.
     pub last_common: Option<(Offset, Epoch)>,
     /// The first record that differs.
     pub difference: Option<Difference>,
-    /// How many records below the end of both, or below the difference, could be read in one of them
-    /// only. A log loses no single records, so these are damage and no difference.
+    /// How many records in the shared range were readable in only one log. Logs do not drop individual records, so this
+    /// is damage rather than divergence.
     pub unread: u64,
 }
 
@@ -22,17 +22,16 @@ pub struct Overlap {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Difference {
     pub offset: Offset,
-    /// The record of the one, and its epoch.
+    /// The record in the left log, and its epoch.
     pub left: (RecordRef, Epoch),
-    /// The record of the other, and its epoch.
+    /// The record in the right log, and its epoch.
     pub right: (RecordRef, Epoch),
 }
 
-/// Reads both from the later beginning on, as far as both go. Only batches whose CRC holds count.
+/// Compares the offset range that both logs cover. Only batches with a valid CRC count.
 ///
-/// Replicas hold the leader's batches byte by byte, so equal batches are compared whole; where the
-/// bytes differ (a log copied record by record, another codec) the records decide: epoch, whether
-/// control, time, key and value.
+/// Replicas store the leader's batches byte for byte, so whole batches are compared first. If the bytes differ (a log
+/// copied record by record, another codec), records are compared by epoch, control flag, timestamp, key and value.
 // Kafka: the fetching replica appends the leader's batches as they are (KafkaRaftClient).
 pub(super) fn overlap(left: &Log, right: &Log) -> Overlap {
     let (mut a, mut b) = (Side::new(left), Side::new(right));
@@ -56,7 +55,7 @@ pub(super) fn overlap(left: &Log, right: &Log) -> Overlap {
             return overlap;
         };
         if x.offset() != y.offset() {
-            // Before both have begun, the earlier one only reaches back further.
+            // Before the first common record, this only means that one log starts earlier.
             let behind = if x.offset() < y.offset() { &mut a } else { &mut b };
             behind.skip();
             if overlap.last_common.is_some() {
@@ -87,7 +86,7 @@ fn same(x: &Record<'_>, in_x: &Batch<'_>, y: &Record<'_>, in_y: &Batch<'_>) -> b
         && x.value() == y.value()
 }
 
-/// One of the two, at a batch, and inside it once its records are looked at one by one.
+/// A cursor over one log that advances by batch, or by record within a batch.
 struct Side<'a> {
     batches: Box<dyn Iterator<Item = Batch<'a>> + 'a>,
     batch: Option<Batch<'a>>,
@@ -118,7 +117,7 @@ impl<'a> Side<'a> {
                 return Some((*record, batch));
             }
             let records = self.records.get_or_insert_with(|| batch.records());
-            // What cannot be read of a batch is counted as missing by its offset.
+            // Skip unreadable records: the caller notices the missing offsets.
             match records.next() {
                 Some(Ok(record)) => self.record = Some(record),
                 Some(Err(_)) => {}
@@ -127,7 +126,7 @@ impl<'a> Side<'a> {
         }
     }
 
-    /// Goes past the record that was peeked at.
+    /// Consumes the peeked record.
     fn skip(&mut self) {
         self.record = None;
     }

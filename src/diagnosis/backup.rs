@@ -1,4 +1,4 @@
-//! What a copy is worth as a backup.
+//! Assesses a copy as a backup.
 
 use crate::ids::Offset;
 use crate::image::State;
@@ -8,7 +8,7 @@ use crate::problem::{Code, Problem, Severity};
 use crate::text::{counted, listed};
 use serde::Serialize;
 
-/// What a copy is worth as a backup.
+/// How usable a copy is as a backup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]

@@ -1,5 +1,5 @@
-//! What helps where a copy of the log is damaged. What loses nothing comes first, and no voter is told to start empty
-//! while nobody leads: it would vote for a leader that lacks records.
+//! Fix steps for a damaged copy of the log. Lossless steps come first. Never advises starting a voter empty while there
+//! is no leader: it would vote for a candidate that lacks records.
 
 use crate::ids::Offset;
 use crate::image::Image;
@@ -8,8 +8,7 @@ use crate::problem::{Code, Problem, Severity, Step};
 use crate::text::shell_word;
 use std::path::Path;
 
-/// Adds what the other nodes can do, drops what needs them where there are none, and says what helps in general where
-/// nothing better is known.
+/// Adds steps that recover from other nodes, drops them for a single voter, and falls back to general advice.
 pub(super) fn complete(problems: &mut [Problem], image: &Image) {
     let side_files = image.log().side_files();
     let own = side_files.meta_properties.as_ref().and_then(|file| file.node_id);
@@ -49,7 +48,7 @@ pub(super) fn complete(problems: &mut [Problem], image: &Image) {
     }
 }
 
-/// What the other nodes can do for a damaged copy.
+/// Adds the recovery steps for a damaged copy.
 fn of_damage(problems: &mut [Problem], log: &Log, folder: &Path, (is_voter, is_alone): (bool, bool)) {
     let folder = folder.display();
     for problem in problems {
@@ -116,7 +115,7 @@ fn of_damage(problems: &mut [Problem], log: &Log, folder: &Path, (is_voter, is_a
             }
         }
         if is_alone {
-            // What has another way keeps that.
+            // Keep only the steps that need no other node.
             problem.steps.retain(|step| !matches!(step.when, Some(Step::LED | Step::LEADERLESS)));
             for step in &mut problem.steps {
                 step.when = step.when.filter(|when| *when != Step::ALONE);
@@ -156,7 +155,7 @@ pub fn cut_before(log: &Log, problem: &Problem) -> Option<(Offset, [String; 2])>
     Some((end, [carve, replace]))
 }
 
-/// Whether another node has what is wrong here: damage of files, not what the leader wrote.
+/// Whether copying from another node fixes this: true for file damage, false for records that the leader wrote.
 fn can_be_copied(code: Code) -> bool {
     matches!(
         code,

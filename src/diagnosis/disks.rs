@@ -1,4 +1,4 @@
-//! The log directories beside a metadata log: what `disks` finds there is wrong for every command.
+//! Checks the log directories around a metadata log, so that every command reports what `disks` would find.
 
 use super::{Cause, Diagnosis};
 use crate::audit::{self, Audit, Effort, Parameters};
@@ -13,17 +13,17 @@ use crate::source::EntryKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Judges a log as [`audit::look`] does, and the log directories of its node as `disks` does. None when `progress` ended
-/// it.
+/// Checks a log like [`audit::look`], and its node's log directories like `disks`. Returns `None` if `progress`
+/// cancels.
 pub fn look(log: &Arc<Log>, parameters: &Parameters, effort: Effort, progress: &dyn Progress) -> Option<Audit> {
     let mut audit = audit::look(log, parameters, effort, progress)?;
-    // What is on the disks now says nothing of an earlier moment.
+    // The current disk contents do not apply to an earlier state.
     if !parameters.given.earlier {
         let mut found = on_disks(&audit, &of_node(log, audit.shown()));
         found.extend(older_snapshots(log).collect());
         audit.add_beside(&found, parameters);
     }
-    // One remark covers all records of Confluent Server.
+    // One problem covers all Confluent Server records.
     if audit.ruled.iter().any(|problem| problem.code.as_str() == "confluent-server") {
         audit.read.retain_codes(|code| {
             !matches!(code, Code::UnknownRecordType | Code::UnknownRecordVersion | Code::UnknownTag)
@@ -75,7 +75,7 @@ fn of_node(log: &Log, state: &State) -> Vec<LogDir> {
         false => beside(log, &own),
     };
     let around = around.iter().filter(|dir| **dir != own).filter_map(|dir| read(dir));
-    // What merely lies beside it may be of another cluster, or a copy of the same disk.
+    // A sibling may belong to another cluster, or be a copy of the same disk.
     let cluster = |dir: &LogDir| dir.properties().and_then(|own| own.cluster_id.clone());
     let is_other = |dir: &LogDir| cluster(dir) != cluster(&first) || dir.id() == first.id() && first.metadata.is_some();
     let around: Vec<LogDir> = around.filter(|dir| is_below || !is_other(dir)).collect();
@@ -91,12 +91,12 @@ fn of_node(log: &Log, state: &State) -> Vec<LogDir> {
     std::iter::once(first).chain(others).collect()
 }
 
-/// How many directories two paths have in common.
+/// The number of leading components that two paths share.
 fn shared(one: &Path, other: &Path) -> usize {
     one.components().zip(other.components()).take_while(|(one, other)| one == other).count()
 }
 
-/// The log directories in the directory that a log directory is in.
+/// The log directories in the parent of `own`.
 fn beside(log: &Log, own: &Path) -> Vec<PathBuf> {
     let storage = log.storage();
     let above = own.file_name().and_then(|_| storage.above(own));
@@ -145,7 +145,7 @@ None => problem
     }
     let is_told = |problem: &Problem| {
         let is_ruled = audit.ruled.iter().any(|ruled| ruled.code == problem.code);
-        // What is wrong with the small files of the metadata was found with its log.
+        // Problems in the metadata's small files were already found with the log.
         let is_read = || {
             let all = audit.state.problems().kept().iter().chain(state.problems().kept());
             all.clone()
@@ -155,7 +155,7 @@ None => problem
     };
     found.retain(|problem| !is_told(problem));
     found.retain_codes(|code| !matches!(code, Code::NothingToCompare | Code::MissingReplica));
-    // A copy of the metadata alone has no partitions, and says nothing of those of the node.
+    // A metadata-only copy says nothing about the node's partitions.
     let is_bare = dirs.iter().all(|dir| dir.folders.is_empty());
     let registered = own.node().map_or_else(Vec::new, |node| registered(state.image(), node));
     let is_here = |id: &Uuid| dirs.iter().any(|dir| dir.id() == Some(*id));
@@ -188,7 +188,7 @@ None => problem
     found.edit(|problem| {
         let is_elsewhere = matches!(problem.code, Code::AbsentDirectory | Code::UnregisteredDirectory)
             && registered.len() > dirs.len();
-        // Others may look where this user may not, and the other disks may be well where they are.
+        // The broker may have access that this user lacks, and the other disks may be fine elsewhere.
         if is_elsewhere || problem.code == Code::UnreadDirectory {
             problem.severity = Severity::Info;
         }
@@ -196,7 +196,7 @@ None => problem
     found
 }
 
-/// What the metadata knows of the topics in log directories.
+/// The metadata for the topics in `dirs`. Replays from the earliest base only if one of them is not in the state.
 fn known(state: &State, dirs: &[LogDir]) -> Known {
     let image = state.image();
     let is_known = |found: &Found| match found.topic_id {
@@ -211,7 +211,8 @@ fn known(state: &State, dirs: &[LogDir]) -> Known {
     }
 }
 
-/// Damage in snapshots that the state does not depend on. `verify` reads all of them, this only the first few megabytes.
+/// Damage in snapshots that the state does not depend on. `verify` reads all of them, this only the first few
+/// megabytes.
 fn older_snapshots(log: &Log) -> impl Iterator<Item = Problem> {
     let mut budget = 4u64 << 20;
     let paths =

@@ -1,6 +1,6 @@
-//! What is wrong with a cluster, why, and what to do: the one judgement that every command shows.
+//! What is wrong with a cluster, why, and what to do: the diagnosis that all commands share.
 //!
-//! A cause is a problem; what follows from it is counted under it and is never a problem of its own.
+//! Only causes are problems. Their consequences are counted under them.
 
 mod backup;
 mod damage;
@@ -27,7 +27,7 @@ use serde::{Serialize, Serializer};
 use std::cmp::Reverse;
 use std::path::Path;
 
-/// How a cluster is, as one copy of its metadata tells it.
+/// The health of a cluster, according to one copy of its metadata.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Diagnosis {
     /// Whether it ran, was stopped, or never started.
@@ -36,16 +36,15 @@ pub struct Diagnosis {
     pub problems: Vec<Cause>,
     /// How many problems need no action.
     pub infos: u64,
-    /// Whether all was asked that can be asked: without a problem it is well then.
+    /// Whether all checks ran, so that the absence of problems means a healthy cluster.
     pub is_complete: bool,
-    /// Whether nothing tells how it was before a shutdown.
+    /// Whether the state before a shutdown is unknown.
     pub is_unknown: bool,
-    /// Why it would be too much to say that nothing is wrong, although no action is needed.
+    /// Replaces "Nothing is wrong" when that would overstate it, although no action is needed.
     pub caveat: Option<String>,
 }
 
 impl Diagnosis {
-    /// Draws the conclusion from an audit.
     pub fn of(audit: &Audit) -> Self {
         let all = judged(audit);
         let needs_action = |problem: &&Problem| problem.severity > Severity::Info;
@@ -62,7 +61,7 @@ impl Diagnosis {
             let uncounted = all.fold(0, u64::saturating_add).saturating_sub(kept);
             cause.more = cause.more.saturating_add(uncounted);
         }
-        // What an archive does not give whole says nothing of the node.
+        // A file damaged by a bad archive may be fine on the node.
         let is_archive = |problem: &Problem| problem.code == Code::BadArchive;
         let files: Vec<_> =
             audit.read.kept().iter().filter(|problem| is_archive(problem)).map(|p| &p.place.file).collect();
@@ -96,7 +95,7 @@ impl Diagnosis {
         }
     }
 
-    /// The first problem as a sentence. That the cluster was stopped since comes before what was wrong with it.
+    /// The first problem as a sentence. A rule problem is preceded by the shutdown, if the cluster has stopped since.
     pub fn first(&self) -> Option<String> {
         let first = self.problems.first()?;
         let is_of_state = first.problem.evidence.is_some();
@@ -106,7 +105,7 @@ impl Diagnosis {
         })
     }
 
-    /// The greatest weight among the problems.
+    /// The highest severity among the problems.
     pub fn worst(&self) -> Option<Severity> {
         self.problems.iter().map(|cause| cause.problem.severity).max()
     }
@@ -170,7 +169,7 @@ pub fn judged(audit: &Audit) -> Vec<Problem> {
     all
 }
 
-/// The same for the problems that `verify` found in the files of an image.
+/// Like `judged`, for the problems that `verify` found in the files of an image.
 pub fn judge_files(problems: &Problems, image: &Image) -> Vec<Problem> {
     let mut all = problems.kept().to_vec();
     all.sort_by_key(|problem| Reverse(problem.severity));
@@ -204,7 +203,8 @@ fn save_before_start(all: &mut [Problem]) {
     }
 }
 
-/// An ELR below the level that can hold one. The controller tries to clear it with every change of the partition.
+/// Escalates an ELR at a metadata.version that does not support it. The controller tries to clear it with every change
+/// of the partition.
 // Checked with Kafka 4.4.0: the node hangs at level 20, and comes up once the level is 23.
 fn early_elr(all: &mut [Problem], image: &Image) {
     let is_early = image.features().metadata_version().is_some_and(|(level, _)| level < levels::ELR);
@@ -223,7 +223,8 @@ fn early_elr(all: &mut [Problem], image: &Image) {
     }
 }
 
-/// Says what a node lacks that starts from a snapshot which is not whole, and that missing records are the same problem.
+/// Describes what a node misses when it starts from an incomplete snapshot, and attributes the missing records to that
+/// snapshot.
 fn loads_part(all: &mut [Problem], audit: &Audit) {
     let Some(part) = all.iter().position(|problem| problem.code == Code::NoFooter && problem.kafka.is_some()) else {
         return;
@@ -248,7 +249,7 @@ fn loads_part(all: &mut [Problem], audit: &Audit) {
     }
 }
 
-/// Puts what hinders a start first, as errors, each with what Kafka does.
+/// Moves problems that hinder a start to the front, makes them errors, and adds what Kafka does.
 fn at_start(mut all: Vec<Problem>, log: &Log, found: &Problems) -> Vec<Problem> {
     let mut first: Vec<Problem> = Vec::new();
     for step in hindrances(log, found) {
@@ -270,20 +271,20 @@ fn at_start(mut all: Vec<Problem>, log: &Log, found: &Problems) -> Vec<Problem> 
     first
 }
 
-/// A problem with what else is of its kind, or follows from it.
+/// A problem, grouped with similar problems and its consequences.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Cause {
     pub problem: Problem,
-    /// The first of the others, in words.
+    /// Summaries of the first few grouped problems.
     pub also: Vec<String>,
     /// How many more there are.
     pub more: u64,
-    /// How many partitions are offline, for whatever reason; 0 where that was not counted.
+    /// How many partitions are offline for any reason; 0 if not counted.
     pub offline: u64,
 }
 
 impl Cause {
-    /// Joins problems that have one cause. Those that need no action are left out.
+    /// Groups problems by cause, leaving out those that need no action.
     pub fn group(all: Vec<Problem>) -> Vec<Self> {
         /// Enough to see what they have in common.
         const NAMED: usize = 2;
@@ -304,13 +305,13 @@ impl Cause {
         causes
     }
 
-    /// What is said of another problem of its kind: where it is, if nothing else sets it apart.
+    /// Describes a grouped problem: its summary, or its location if the summary is the same.
     fn other(&self, problem: Problem) -> String {
         if self.problem.summary != problem.summary {
             return problem.summary;
         }
         let file = problem.place.file.as_deref();
-        // Two log directories may have a directory of one name.
+        // Two log directories may contain directories with the same name.
         let above = file.and_then(|file| file.parent()?.parent());
         let name = file.map(|file| above.and_then(|above| file.strip_prefix(above).ok()).unwrap_or(file));
         match (problem.place.offset, name) {
@@ -331,9 +332,9 @@ impl Cause {
 
     fn explains(&self, other: &Problem) -> bool {
         let own = &self.problem;
-        // Rules tell of all their objects at once.
+        // A rule already reports all its objects in one problem.
         let is_read = own.evidence.is_none() && other.evidence.is_none();
-        // What repairs one small file may cost data with another.
+        // The fix for one small file may lose data if applied to another.
         let is_kind = own.code == other.code && (own.code != Code::BadSideFile || own.steps == other.steps);
         let is_file = own.place.file.as_ref().filter(|file| {
             own.place.file == other.place.file && {
@@ -347,7 +348,7 @@ impl Cause {
         follows || is_read && (is_kind || lacks_history || is_same_cut || is_file.is_some())
     }
 
-    /// What is wrong and what comes of it, as a colleague could read it out on a call.
+    /// The summary as a sentence, plus the number of offline partitions if it causes any.
     pub fn short(&self) -> String {
         let mut words = sentence(&self.problem.summary);
         if let Some(offline) = self.problem.consequences.iter().find(|follows| follows.what == "offline") {
@@ -362,7 +363,7 @@ impl Cause {
         words
     }
 
-    /// The same with what Kafka does.
+    /// Like `short`, followed by what Kafka does.
     pub fn sentence(&self) -> String {
         let mut words = self.short();
         if let Some(kafka) = &self.problem.kafka {
@@ -387,14 +388,14 @@ pub struct PointInTime {
 }
 
 impl PointInTime {
-    /// That of a record; none when the log does not have it.
+    /// Returns `None` if the record is not in the log.
     pub fn of(log: &Log, record: RecordRef) -> Option<Self> {
         let origin = log.origin(record)?;
         Some(Self { offset: origin.offset, time: origin.time })
     }
 }
 
-/// What Kafka does, as a sentence: most words follow its name, and some have a subject of their own.
+/// Turns a description of Kafka's behavior into a sentence, prepending "Kafka" unless it has its own subject.
 fn of_kafka(words: &str) -> String {
     const SUBJECTS: [&str; 6] = ["a", "an", "the", "no", "controllers", "up"];
     if let Some(rest) = words.strip_prefix("its ") {
@@ -407,13 +408,13 @@ fn of_kafka(words: &str) -> String {
     }
 }
 
-/// The words as a sentence.
+/// Capitalizes the text and adds a full stop if needed.
 pub fn sentence(words: &str) -> String {
     let end = if words.ends_with(['.', '?', '!']) { "" } else { "." };
     capital(words) + end
 }
 
-/// The words with a capital at their beginning, unless that is a name.
+/// Capitalizes the first word, unless it looks like a name (contains `-` or `.`).
 pub fn capital(words: &str) -> String {
     let mut rest = words.chars();
     match rest.next() {

@@ -1,4 +1,4 @@
-//! The schemas of types that have a form of their own in JSON.
+//! JSON schemas for types with custom serialization.
 
 use super::Cause;
 use crate::analysis::ConfigSource;

@@ -27,7 +27,7 @@ pub enum Situation {
     },
     /// Formatted, and no controller has led yet.
     NeverStarted,
-    /// One file alone, or a snapshot: they do not say whether anything ran.
+    /// A single file or only a snapshot, which does not show whether the cluster was running.
     PartOfIt {
         /// The last record that it represents.
         last: PointInTime,
@@ -36,12 +36,12 @@ pub enum Situation {
     Stopped {
         /// The record with which the last of them left.
         since: PointInTime,
-        /// Whether all brokers announced it: none was killed.
+        /// Whether all brokers did a controlled shutdown.
         in_order: bool,
-        /// The last record of controllers that ran on for long without a broker.
+        /// The last record, if the controllers kept running long after the brokers stopped.
         controllers_until: Option<PointInTime>,
     },
-    /// Brokers had registered and did not serve clients yet.
+    /// Brokers had registered but were not serving clients yet.
     Starting {
         /// The first of their registrations.
         since: PointInTime,
@@ -55,7 +55,7 @@ pub enum Situation {
         brokers: usize,
         /// Whether this node closed its log cleanly. If not, it was copied while running, or killed.
         closed: bool,
-        /// Whether the log continues after that: an earlier moment was asked for.
+        /// Whether the log continues past `last`, because an earlier state was requested.
         #[serde(skip)]
         goes_on: bool,
     },
@@ -74,7 +74,7 @@ impl Situation {
         if audit.ruled.iter().any(|problem| problem.code.as_str() == "failed-elections") {
             return Self::NoLeader { last: known };
         }
-        // A snapshot under another name does not tell where it ends.
+        // The end offset of a renamed snapshot is unknown.
         let is_unnamed = matches!(log.checkpoint().map(LogFile::kind), Some(FileKind::UnnamedCheckpoint { .. }));
         if at.offset < Offset(0) && !is_unnamed {
             return Self::NeverStarted;
@@ -103,7 +103,7 @@ impl Situation {
         Self::Running { last, brokers, closed: has("snapshot") && !has("log"), goes_on: log.goes_on() }
     }
 
-    /// The first line above so many problems: `2 problems on 2026-01-01 at 00:29:41 UTC`.
+    /// The heading for a list of problems: `2 problems on 2026-01-01 at 00:29:41 UTC`.
     pub fn with(&self, problems: usize) -> String {
         let count = counted(problems, "problem", "problems");
         match self {
@@ -113,7 +113,7 @@ impl Situation {
         }
     }
 
-    /// A sentence, or two.
+    /// Describes the situation in a sentence.
     pub fn words(&self) -> String {
         match self {
             Self::LogGone => "The metadata log is gone.".to_owned(),

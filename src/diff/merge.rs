@@ -1,9 +1,9 @@
-//! Two sorted runs side by side.
+//! A merge join of two sorted iterators.
 
 use std::cmp::Ordering;
 use std::iter::Peekable;
 
-/// What two runs, each sorted by its keys, have under each key.
+/// Joins two iterators sorted by key, yielding each key with its value on each side.
 pub(super) fn merge<K: Ord, V>(
     before: impl Iterator<Item = (K, V)>,
     after: impl Iterator<Item = (K, V)>,

@@ -1,7 +1,6 @@
-//! What differs between two states, object by object and field by field.
+//! Compares two states, object by object and field by field.
 //!
-//! Equal objects cost a look at their bytes and no more, so that two large snapshots that are nearly the same are
-//! compared faster than they are read.
+//! Equal objects need only a byte comparison, so comparing two large, similar snapshots is faster than reading them.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -27,13 +26,13 @@ use pairs::{Pair, States};
 use rayon::prelude::*;
 
 named! {
-    /// What happened to an object, as seen from the first state to the second.
+    /// How an object changed from the first state to the second.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum Action {
         Added = "added",
         Removed = "removed",
         Changed = "changed",
-        /// A topic of this name is in both, and is another topic: it was deleted and created again.
+        /// The topic was deleted and created again under the same name.
         Recreated = "recreated",
         /// The same ACL under another id: no permission changed.
         Renumbered = "renumbered",
@@ -43,17 +42,16 @@ named! {
 /// An object that differs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Difference {
-    /// The object of the second state, or that of the first when it is gone.
+    /// The id in the second state, or in the first if the object was removed.
     pub id: Id,
-    /// Its id in the first state where that was another: of a topic that was created again, of its partitions, of
-    /// an ACL.
+    /// The id in the first state, if different: for a recreated topic, its partitions, or a renumbered ACL.
     pub former: Option<Id>,
-    /// The name of its topic, where that leads to it.
+    /// The topic's name, if that name resolves to this topic.
     pub topic: Option<String>,
     pub action: Action,
-    /// The record that it was last set by in the first state.
+    /// The record that last set it in the first state.
     pub before: Option<RecordRef>,
-    /// The same in the second state.
+    /// The record that last set it in the second state.
     pub after: Option<RecordRef>,
     /// The fields that differ; all of them when the object is in one state only.
     pub fields: Vec<FieldChange>,
@@ -64,23 +62,23 @@ impl Difference {
         self.id.kind()
     }
 
-    /// Its node in the tree.
+    /// The object's tree path.
     pub fn path(&self) -> String {
         self.id.path(self.topic.as_deref())
     }
 
-    /// `partition:orders-3`, as every command takes it. Raw.
+    /// The object in query syntax, unescaped: `partition:orders-3`.
     pub fn query(&self) -> String {
         let topic = self.topic.as_ref().map(|name| Text::new(name.as_bytes()));
         About { kind: Some(self.kind()), id: Some(self.id.clone()), topic, ..About::default() }.query()
     }
 
-    /// `partition orders-3`. Raw.
+    /// An unescaped description: `partition orders-3`.
     pub fn words(&self) -> String {
         self.id.words(self.topic.as_deref())
     }
 
-    /// Whether it changed without anybody wanting it.
+    /// Whether the change is incidental rather than intended.
     pub fn is_volatile(&self) -> bool {
         self.kind().is_volatile() || self.action == Action::Renumbered
     }
@@ -89,23 +87,23 @@ impl Difference {
         self.fields.iter().find(|field| field.name == name)
     }
 
-    /// Whether a field is true now, and was not.
+    /// Whether a field changed to true.
     fn became(&self, name: &str) -> bool {
         self.field(name).is_some_and(|field| field.after == Some(Value::Bool(true)))
     }
 }
 
-/// Hands on every difference that is wanted: by kind, then by name or number, a topic with its partitions.
+/// Calls `found` for every selected difference, ordered by kind, then by name or number. Partitions follow their topic.
 ///
 /// # Errors
-/// Whatever `found` returns; it is then not called again.
+/// Stops at the first error from `found` and returns it.
 pub fn diff<E>(
     before: &State,
     after: &State,
     selection: &Selection,
     found: &mut dyn FnMut(Difference) -> Result<(), E>,
 ) -> Result<(), E> {
-    /// Enough to keep all cores busy, and few enough to wait in memory.
+    /// Pairs per round: enough to keep all cores busy without using much memory.
     const AT_ONCE: usize = 1 << 13;
     let states = States { before: before.image(), after: after.image() };
     let wanted = |kind: &Kind| kind.is_compared() && selection.may_take(*kind);
@@ -122,12 +120,12 @@ pub fn diff<E>(
     }
 }
 
-/// What a record did to the objects that it is about; `after` is a state that it led to.
+/// Reports the differences that one record caused, excluding side effects. `after` is a resulting state.
 pub fn differences_by(change: &Change, after: &State, found: &mut dyn FnMut(Difference)) {
     differences_in(change, after.image(), found);
 }
 
-/// The same, with any image over the same log: from an empty one names of topics are not known.
+/// Like `differences_by`, but takes any image of the same log. With an empty image, topic names are unknown.
 pub fn differences_in(change: &Change, image: &Image, found: &mut dyn FnMut(Difference)) {
     let everything = Selection { volatile: true, ..Selection::default() };
     changes(change, image.records(), &mut |change| {
@@ -157,7 +155,7 @@ fn compare(pair: Pair<'_>, states: States<'_>, selection: &Selection) -> Option<
         (Some(old), Some(new)) => match former {
             None if states.have_same_record(old, new) => return None,
             Some(Id::Acl(_)) => Action::Renumbered,
-            // Of two topics with one name, both may still be there.
+            // Two topics with the same name may both still exist.
             Some(Id::Topic(former)) if after.topics().by_id(*former).is_none() => Action::Recreated,
             _ => Action::Changed,
         },

@@ -1,4 +1,4 @@
-//! What happened, as people tell it: object by object, equal changes together.
+//! Summarizes differences in plain language, grouping identical changes.
 
 use super::{Action, Difference};
 use crate::ids::Uuid;
@@ -10,49 +10,48 @@ use crate::text::{Thousands, counted, in_unit, listed};
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-/// What happened to an object, or to several alike.
+/// One summary line, for an object or a group with the same change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct News {
     pub action: Action,
-    /// `topic payments`, `12 partitions`. Raw.
+    /// Unescaped: `topic payments`, `12 partitions`.
     pub subject: String,
-    /// What happened to it. Raw.
+    /// What happened, unescaped.
     pub words: String,
-    /// The node of the tree, where it is one object.
+    /// The tree path, if the line is about a single object.
     pub path: Option<String>,
 }
 
-/// So many objects are named one by one; of more only the first are.
+/// The maximum number of objects to list individually.
 const NAMED: usize = 20;
 
-/// Takes differences in the order in which a comparison finds them, and shows them in few lines. What it keeps does not
-/// grow with their number.
+/// Condenses differences, added in diff order, into a few lines. The number of groups it keeps is bounded.
 #[derive(Debug)]
 pub struct Digest<'a> {
     before: &'a Image,
     after: &'a Image,
     reveal: bool,
-    /// Whether these are two clusters: what one of them lacks was then not deleted.
+    /// Whether the states are from different clusters, so that a missing object does not mean a deletion.
     are_foreign: bool,
-    /// The topic whose partitions come now.
+    /// The topic whose partitions are being processed.
     topic: Option<Partitions>,
-    /// Topics that came or went, with their configs.
+    /// Topics reported as created or deleted. Their configs get no separate lines.
     told: HashSet<String>,
     groups: Vec<Group>,
     places: HashMap<(Kind, Action, String), usize>,
-    /// How many groups there are of a kind.
+    /// The number of groups per kind.
     sizes: HashMap<Kind, usize>,
-    /// Changes that had no place among the groups of their kind.
+    /// Counts of changes omitted because their kind had too many groups.
     left_out: HashMap<(Kind, Action), u64>,
 }
 
-/// Objects to which the same happened.
+/// Objects with the same change.
 #[derive(Debug)]
 struct Group {
     kind: Kind,
     action: Action,
     words: String,
-    /// The first of them, with their nodes.
+    /// The names and paths of the first few.
     first: Vec<(String, String)>,
     count: u64,
 }
@@ -63,7 +62,7 @@ struct Partitions {
     topic: Uuid,
     name: String,
     path: String,
-    /// Whether the topic itself came or went, which says it all.
+    /// Whether the topic itself was created or deleted, so that its partitions need no lines.
     is_told: bool,
     added: Vec<i32>,
     removed: Vec<i32>,
@@ -109,14 +108,14 @@ impl<'a> Digest<'a> {
         }
     }
 
-    /// All that was added, by kind.
+    /// Returns the summary, ordered by kind.
     pub fn finish(mut self) -> Vec<News> {
         self.end_topic();
         if self.groups.len() > 1 {
-            // Producers ask for ids all the time.
+            // Producer id allocation is routine, so omit it if anything else changed.
             self.groups.retain(|group| group.kind != Kind::ProducerIds);
         }
-        // Of partitions, what happened to most of them.
+        // For partitions, list the largest groups first.
         let size = |group: &Group| if group.kind == Kind::Partition { group.count } else { 0 };
         self.groups.sort_by_key(|group| (group.kind, Reverse(size(group))));
         let mut news = Vec::new();
@@ -149,7 +148,7 @@ impl<'a> Digest<'a> {
         self.count(difference.kind(), difference.action, words, || name, || difference.path());
     }
 
-    /// Names are made only where they are shown: there may be millions.
+    /// Adds an object to its group. `name` and `path` are lazy because there can be millions of objects.
     fn count(
         &mut self,
         kind: Kind,
@@ -158,7 +157,7 @@ impl<'a> Digest<'a> {
         name: impl FnOnce() -> String,
         path: impl FnOnce() -> String,
     ) {
-        /// Groups of a kind that are kept.
+        /// The maximum number of groups per kind.
         const MOST: usize = 1000;
         let key = (kind, action, words);
         if let Some(group) = self.places.get(&key).and_then(|at| self.groups.get_mut(*at)) {
@@ -179,12 +178,12 @@ impl<'a> Digest<'a> {
         self.places.insert(key, self.groups.len().saturating_sub(1));
     }
 
-    /// Turns to another topic.
+    /// Makes `topic` the current topic, finishing the previous one.
     fn enter(&mut self, topic: Uuid, difference: &Difference) -> &mut Partitions {
         if self.topic.as_ref().is_some_and(|own| own.topic != topic) {
             self.end_topic();
         }
-        // Of a topic that was created again, the old partitions have another topic id.
+        // Match by name: the old partitions of a recreated topic have a different topic id.
         let is_told = difference.topic.as_ref().is_some_and(|name| self.told.contains(name));
         self.topic.get_or_insert_with(|| Partitions {
             topic,
@@ -237,7 +236,7 @@ impl<'a> Digest<'a> {
         self.group(difference, name, words);
     }
 
-    /// How many partitions a new topic has, where, and what is set for it.
+    /// Describes a new topic: its partition count, replicas and first few configs.
     fn new_topic(&self, image: &Image, id: Uuid, name: &str) -> String {
         const SETTINGS: usize = 3;
         let Some(topic) = image.topics().by_id(id) else {
@@ -256,7 +255,7 @@ impl<'a> Digest<'a> {
             [] => {}
         }
         let resource = Resource { kind: ConfigResourceType::TOPIC.0, name: name.into() };
-        // Those of internal topics are the same everywhere.
+        // Internal topics have the same configs everywhere.
         let configs = image.configs().get(&resource).filter(|_| !name.starts_with("__"));
         let field = Kind::Config.field("value");
         for (key, at) in configs.iter().flat_map(|configs| configs.iter()).take(SETTINGS) {
@@ -285,7 +284,7 @@ impl<'a> Digest<'a> {
     }
 }
 
-/// Where replicas are says nothing between two clusters.
+/// Describes only the replica count, since placement is not comparable across clusters.
 fn replica_count(difference: &Difference) -> Vec<String> {
     let count = |value: &Option<Value>| match value {
         Some(Value::List(all)) => all.len(),
@@ -295,7 +294,7 @@ fn replica_count(difference: &Difference) -> Vec<String> {
     field.map(|field| format!("{} replicas -> {}", count(&field.before), count(&field.after))).into_iter().collect()
 }
 
-/// An object that is only in the first of two clusters, as if it were only in the second.
+/// Turns a removal into an addition, to describe an object that only the first cluster has.
 fn as_added(difference: &Difference) -> Difference {
     let side = |field: &FieldChange| FieldChange { after: field.before.clone(), before: None, ..field.clone() };
     let fields = difference.fields.iter().map(side).collect();
@@ -315,7 +314,7 @@ impl Group {
             }
             _ if self.kind == Kind::Partition => whole(format!("{} {many}", Thousands(self.count)), self.words),
             all if are_nodes && are_all_named => {
-                /// A longer subject would lose its middle.
+                /// A longer subject would be truncated in the middle.
                 const LONGEST: usize = 26;
                 let names = listed(&all.iter().map(|(name, _)| name.clone()).collect::<Vec<_>>());
                 match format!("{many} {names}") {
@@ -342,7 +341,7 @@ impl Group {
     }
 }
 
-/// What one and several of a kind are called before their names.
+/// The singular and plural nouns that precede object names.
 fn nouns(kind: Kind) -> (&'static str, &'static str) {
     match kind {
         Kind::Feature => ("", "features"),
@@ -356,7 +355,7 @@ fn nouns(kind: Kind) -> (&'static str, &'static str) {
     }
 }
 
-/// What happened to an object that is no topic and no partition, in a sentence without its end.
+/// Describes a change in one sentence, without a full stop. Not for topics or partitions.
 pub fn sentence(difference: &Difference, image: &Image, reveal: bool) -> String {
     let (name, words) = told(difference, image, image, reveal);
     let (one, _) = nouns(difference.kind());
@@ -369,7 +368,7 @@ pub fn sentence(difference: &Difference, image: &Image, reveal: bool) -> String 
     }
 }
 
-/// What the object is called behind the word for its kind, and what happened to it.
+/// Returns the object's name, without its kind, and a description of the change.
 fn told(difference: &Difference, before: &Image, after: &Image, reveal: bool) -> (String, String) {
     let action = difference.action;
     let name = difference.id.name(difference.topic.as_deref());
@@ -485,7 +484,7 @@ fn told(difference: &Difference, before: &Image, after: &Image, reveal: bool) ->
     }
 }
 
-/// Whether a broker is up, and if not, how it went.
+/// A broker's status in words.
 pub fn standing(broker: &Broker) -> &'static str {
     match (broker.fenced, broker.in_controlled_shutdown) {
         (false, false) => "up",
@@ -497,7 +496,7 @@ pub fn standing(broker: &Broker) -> &'static str {
 
 /// `retention.ms 604800000 (7 days) -> 86400000 (1 day)`.
 fn setting(key: &str, (old, new): (Option<String>, Option<String>)) -> String {
-    // Quotas are numbers with a fraction.
+    // Quotas are floats, so drop a trailing `.0`.
     let whole = |value: String| value.strip_suffix(".0").map(str::to_owned).unwrap_or(value);
     let value = |value: String| match in_unit(key, &value) {
         Some(readable) => format!("{value} ({readable})"),
@@ -526,7 +525,7 @@ fn changed_field(field: &FieldChange, reveal: bool) -> String {
     setting(&field.name, (side(&field.before), side(&field.after)))
 }
 
-/// `, Kafka 4.4`: the release that a node runs, as far as its levels tell.
+/// `, Kafka 4.4`: a node's release, inferred from its supported levels.
 fn release(difference: &Difference, features: &str) -> String {
     let field = difference.field(&format!("{features}.{METADATA_VERSION}"));
     let release = field.and_then(|field| release_of(field.after.as_ref()));
@@ -540,7 +539,7 @@ fn release_of(range: Option<&Value>) -> Option<String> {
     }
 }
 
-/// What else changed of a broker, controller or voter.
+/// Describes the remaining changes to a broker, controller or voter.
 fn of_node(difference: &Difference, reveal: bool) -> Vec<String> {
     let version = difference.field(&format!("features.{METADATA_VERSION}"));
     let releases = version.map(|field| (release_of(field.before.as_ref()), release_of(field.after.as_ref())));
@@ -565,7 +564,7 @@ fn of_node(difference: &Difference, reveal: bool) -> Vec<String> {
     words
 }
 
-/// What happened to a partition that is in both states; equal words for those that have the same in common.
+/// Describes the changes to a partition that is in both states. Equal changes yield equal strings, for grouping.
 fn of_partition(difference: &Difference, after: &Image) -> Vec<String> {
     let ids = |value: &Option<Value>| match value {
         Some(Value::List(all)) => all.iter().filter_map(Value::number).collect::<BTreeSet<i64>>(),

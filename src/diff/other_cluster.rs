@@ -1,4 +1,4 @@
-//! States of two clusters, which are compared by name: what belongs to one cluster by its nature says nothing.
+//! Compares two different clusters by name, ignoring values that are inherently cluster-specific.
 
 use super::{Action, Difference};
 use crate::image::Image;
@@ -6,7 +6,8 @@ use crate::kafka::configs::is_of_one_node;
 use crate::model::{Id, Kind, Value};
 use std::collections::HashSet;
 
-/// Whether two states are of different clusters: their ids say so, or nothing that stays is in both.
+/// Whether two states are from different clusters: their cluster ids differ, or both have topics but they share no
+/// topic, ACL, directory or incarnation id.
 pub fn are_of_two_clusters(before: &Image, after: &Image) -> bool {
     let id = |image: &Image| image.log().side_files().cluster_id().map(str::to_owned);
     if id(before).zip(id(after)).is_some_and(|(one, other)| one != other) {
@@ -30,7 +31,7 @@ fn have_anything_in_common(before: &Image, after: &Image) -> bool {
         || !directories(before).is_disjoint(&directories(after))
 }
 
-/// What of a difference holds between two clusters; none when nothing does.
+/// Strips the cluster-specific parts of a difference. Returns `None` if nothing remains.
 pub(super) fn by_name(mut difference: Difference) -> Option<Difference> {
     let kind = difference.kind();
     let is_of_one = match &difference.id {
@@ -42,7 +43,7 @@ pub(super) fn by_name(mut difference: Difference) -> Option<Difference> {
     }
     difference.fields.retain(|field| match (kind, &*field.name) {
         (Kind::Topic, name) => name != "id",
-        // Where replicas are says nothing; how many there are does.
+        // The replica count is comparable across clusters, but placement is not.
         (Kind::Partition, "replicas") => count(&field.before) != count(&field.after),
         (Kind::Partition, _) => false,
         (Kind::Broker | Kind::Controller | Kind::Voter, name) => {

@@ -1,4 +1,4 @@
-//! Which objects of two states belong together.
+//! Pairs up the corresponding objects of two states.
 
 use super::merge::merge;
 use crate::ids::Uuid;
@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// An object in one state or in both.
 pub(super) struct Pair<'a> {
     pub(super) id: Id,
-    /// Its id in the first state where that is another.
+    /// Its id in the first state, if different.
     pub(super) former: Option<Id>,
     pub(super) before: Option<Part<'a>>,
     pub(super) after: Option<Part<'a>>,
@@ -44,7 +44,7 @@ impl<'a> Pair<'a> {
 }
 
 impl<'a> States<'a> {
-    /// The objects of these kinds, as far as they may differ: by kind and id. Partitions come after their topic.
+    /// The pairs of these kinds that may differ, ordered by kind and id. Partitions follow their topic.
     pub(super) fn pairs(self, kinds: Vec<Kind>) -> impl Iterator<Item = Pair<'a>> {
         let has = |kind| kinds.contains(&kind);
         let (topics, partitions) = (has(Kind::Topic), has(Kind::Partition));
@@ -59,7 +59,7 @@ impl<'a> States<'a> {
         })
     }
 
-    /// Whether one record says all of an object in each state, and both have the same bytes.
+    /// Whether a single record defines the object in each state, and the two records are byte-identical.
     pub(super) fn have_same_record(self, before: Part<'_>, after: Part<'_>) -> bool {
         let value = |image: &'a Image, part: Part<'_>| image.log().value(part.only_record()?);
         let old = value(self.before, before);
@@ -80,7 +80,7 @@ impl<'a> States<'a> {
         pairs.map(|(id, before, after)| Pair { id, former: None, before, after })
     }
 
-    /// An ACL is its rule: one that is gone and one that is new belong together when they say the same.
+    /// Pairs ACLs by id, then pairs removed and added ACLs that have the same rule.
     fn acls(self) -> impl Iterator<Item = Pair<'a>> {
         let rule = |image: &'a Image, part: Option<Part<'a>>| match image.records().read(part?.only_record()?)? {
             MetadataRecord::AccessControlEntry(r) => Some((
@@ -107,14 +107,14 @@ impl<'a> States<'a> {
         pairs.into_iter()
     }
 
-    /// Topics that may differ, or have partitions that may, by name.
+    /// The topics that may differ, and their partitions, ordered by name.
     fn topics(self, topics: bool, partitions: bool) -> impl Iterator<Item = Pair<'a>> {
         let (before, after) = (self.before.topics(), self.after.topics());
         let old = before.iter().map(|topic| (Some(topic), after.by_id(topic.id())));
         let new = after.iter().filter(|topic| before.by_id(topic.id()).is_none()).map(|topic| (None, Some(topic)));
         let all: Vec<Topics<'a>> = old.chain(new).collect();
         let mut all: Vec<Topics<'a>> = all.into_par_iter().filter(|pair| !self.is_same_topic(*pair)).collect();
-        // One that is gone and one that is new are one topic created again when they share a name.
+        // A removed and an added topic with the same name are one recreated topic.
         let gone = all.iter().filter(|(_, new)| new.is_none()).filter_map(|(old, _)| *old);
         let mut gone: HashMap<&str, &Arc<Topic>> = gone.map(|topic| (&**topic.name(), topic)).collect();
         let mut again: HashSet<Uuid> = HashSet::new();
@@ -161,7 +161,7 @@ impl<'a> States<'a> {
                 && is_same())
     }
 
-    /// Names that lead to another topic than before, though neither topic came or went.
+    /// Names that now resolve to a different topic, although neither topic was added or removed.
     fn contested_names(self, differing: &[Topics<'a>]) -> Vec<Pair<'a>> {
         let (before, after) = (self.before.topics(), self.after.topics());
         if [before, after].iter().all(|topics| topics.len() == topics.named().count()) {

@@ -1,4 +1,4 @@
-//! Which differences are wanted: by object and field.
+//! Selects differences by object and field.
 
 use super::other_cluster::by_name;
 use super::{Action, Difference};
@@ -6,10 +6,10 @@ use crate::model::{FieldChange, Id, Kind, Object, PathPart, Query};
 use crate::text::distance;
 use std::str::FromStr;
 
-/// A word of a selection.
+/// One term of a selection.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Word {
-    /// What Kafka's tree of its image shows, in every field; the provenance apart.
+    /// Every field of the objects in Kafka's image tree, except the provenance.
     Image,
     Objects(Query),
     /// A field, or a part of one: `features.metadata.version`.
@@ -20,7 +20,7 @@ impl FromStr for Word {
     type Err = String;
 
     fn from_str(word: &str) -> Result<Self, String> {
-        /// The first components of paths of objects that are compared.
+        /// The top-level directories that diffs cover.
         const ROOTS: [&str; 3] = ["image", "quorum", "static-configs"];
         let compared = || Kind::ALL.iter().copied().filter(|kind| kind.is_compared());
         let fields = || compared().flat_map(Kind::fields).filter(|field| !field.is_derived() && !field.identity);
@@ -30,7 +30,7 @@ impl FromStr for Word {
         };
         match word.parse::<Query>().map_err(|error| error.to_string())? {
             _ if word == "image" => return Ok(Self::Image),
-            // Elsewhere a word alone may be the name of a topic; here it may be that of a field.
+            // Elsewhere a bare word is a topic name, but here it is a field name.
             Query::Named(Kind::Topic, name) if name == word => {}
             Query::Kind(kind) if !kind.is_compared() => {}
             Query::Path(path) => match path.first() {
@@ -86,23 +86,22 @@ impl Word {
     }
 }
 
-/// Which differences are wanted.
+/// The differences to include.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Selection {
-    /// Only what one of these takes: of objects any, and of fields any.
+    /// Keeps only what matches one of the object terms and one of the field terms, where given.
     pub only: Vec<Word>,
-    /// And nothing that one of these takes.
+    /// Drops anything that matches one of these terms.
     pub ignore: Vec<Word>,
-    /// Also what changes without anybody wanting it: epochs, incarnations, where the state ends, who led which epoch,
-    /// the ids of ACLs.
+    /// Includes values that change on their own: epochs, incarnation ids, the provenance, epoch leaders and ACL ids.
     pub volatile: bool,
-    /// Only what names say, as between two clusters: no ids, epochs and addresses.
+    /// Compares by name, as for two different clusters, ignoring ids, epochs and addresses.
     pub by_name: bool,
 }
 
 impl Selection {
-    /// What a snapshot holds of a state: the image whole, what its control records say, and the static configs of
-    /// brokers.
+    /// Selects everything a snapshot stores: the whole image, the state from its control records, and static broker
+    /// configs.
     pub(crate) fn of_snapshot() -> Self {
         let kinds = [Kind::Quota, Kind::Scram, Kind::Feature, Kind::Voter, Kind::StaticConfig];
         let kinds = kinds.into_iter().map(|kind| Word::Objects(Query::Kind(kind)));
@@ -118,7 +117,7 @@ impl Selection {
         self.only.iter().any(|word| !word.is_field())
     }
 
-    /// Whether an object of this kind may be wanted.
+    /// Whether the selection can match objects of this kind.
     pub(super) fn may_take(&self, kind: Kind) -> bool {
         (!self.names_objects() || self.only.iter().any(|word| word.may_take(kind)))
             && !self.ignore.contains(&Word::Objects(Query::Kind(kind)))
@@ -131,7 +130,7 @@ impl Selection {
             && !self.ignore.iter().any(|word| word.is_of(field))
     }
 
-    /// What of a difference is wanted; none when nothing is. The object is that of one of both states.
+    /// Reduces a difference to its selected parts, or `None` if nothing remains. `object` may be from either state.
     pub(super) fn narrow(&self, difference: Difference, object: &Object<'_>) -> Option<Difference> {
         let mut difference = if self.by_name { by_name(difference)? } else { difference };
         let takes = |word: &Word| word.takes(&difference, object);

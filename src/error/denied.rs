@@ -1,16 +1,15 @@
-//! What the user who asks may not read, and whose it is.
+//! Permission errors, with the owner and mode of the inaccessible path.
 
 use std::path::{Path, PathBuf};
 use std::{fmt, io};
 
-/// That the system refuses a file or a directory to the user who asks. It says nothing of what other users may
-/// read, least of all of Kafka.
+/// The current user was denied access to a file or directory. Other users, including Kafka's, may still have access.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Denied {
-    /// The directory above the path that lets nobody through; none when it is the path itself.
+    /// The ancestor directory that blocks access; `None` if the path itself does.
     above: Option<PathBuf>,
     is_folder: bool,
-    /// Whose it is, and its mode.
+    /// Owner and mode.
     owner: Option<(Owner, u32)>,
 }
 
@@ -31,12 +30,12 @@ impl fmt::Display for Owner {
 }
 
 impl Denied {
-    /// What an error on the way to a path represents; nothing when the user who asks is not the reason.
+    /// Returns `None` unless the error is a permission error.
     pub fn of(error: &io::Error, path: &Path) -> Option<Self> {
         (error.kind() == io::ErrorKind::PermissionDenied).then(|| Self::at(path))
     }
 
-    /// Finds what refuses on the way to a path.
+    /// Finds the path component that denies access.
     fn at(path: &Path) -> Self {
         let found = path
             .ancestors()
@@ -67,7 +66,7 @@ impl fmt::Display for Denied {
     }
 }
 
-/// Whether something is a directory, whose it is, and its mode. Nothing when the way to it is barred.
+/// Returns whether the path is a directory, and its owner and mode; `None` if it is inaccessible.
 fn look(path: &Path) -> Option<(bool, Option<(Owner, u32)>)> {
     let metadata = path.metadata().ok()?;
     Some((metadata.is_dir(), owner(&metadata)))
@@ -87,7 +86,7 @@ fn owner(_: &std::fs::Metadata) -> Option<(Owner, u32)> {
     None
 }
 
-/// The name of a user in the lines of `/etc/passwd`.
+/// Looks up a user name in the contents of `/etc/passwd`.
 #[cfg(unix)]
 fn name_of(uid: u32, users: &str) -> Option<String> {
     users.lines().find_map(|line| {

@@ -1,21 +1,20 @@
-//! What a history consists of.
+//! History events.
 
 use crate::ids::{NodeId, Offset, Timestamp};
 use crate::log::Origin;
 use crate::model::{About, FieldChange};
 
-/// What happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EventKind {
-    /// The snapshot that the history begins with has it: when it was set is unknown.
+    /// The object is in the initial snapshot, so it is unknown when it was set.
     Held,
     Created,
-    /// It was changed, or set again to what it was.
+    /// The object was changed, or set to the same value again.
     Changed,
     Removed,
     /// A record that did not apply.
     Refused,
-    /// A record that applied, at which Kafka's controller would stop all the same.
+    /// A record that was applied, although Kafka's controller would fail on it.
     AppliedWithWarning,
     /// A record that was not understood.
     Unread,
@@ -23,20 +22,20 @@ pub enum EventKind {
     Untrusted,
     /// A record of a transaction that was aborted.
     Aborted,
-    /// A record of a transaction that has no end yet.
+    /// A record in a transaction that is still open.
     Pending,
-    /// A record that is older than the snapshot that the history begins with.
+    /// A record older than the initial snapshot.
     Earlier,
     /// A snapshot was taken.
     Snapshot,
     /// Offsets are missing: what changed there is unknown.
     Missing,
-    /// The log that is followed was cut: events from this offset on do not count any more.
+    /// The followed log was truncated, invalidating events from this offset on.
     Cut,
 }
 
 impl EventKind {
-    /// The word for it in JSON, and the words for people; none where the note says all.
+    /// The JSON name and the display text. The text is empty if the note is enough.
     fn words(self) -> (&'static str, &'static str) {
         match self {
             Self::Held => ("held", "was there"),
@@ -64,35 +63,33 @@ impl EventKind {
         self.words().1
     }
 
-    /// Whether it is about the object rather than about the log around it.
+    /// Whether the event concerns an object rather than the log.
     pub fn is_of_object(self) -> bool {
         !matches!(self, Self::Snapshot | Self::Missing | Self::Cut)
     }
 }
 
-/// One event of a history.
 #[derive(Clone, Debug)]
 pub struct Event<'a> {
     pub kind: EventKind,
-    /// The object that it happened to.
+    /// The affected object.
     pub about: About<'a>,
-    /// The name of the record's schema, where a record says it.
+    /// The record's schema name, if the event comes from a record.
     pub record: Option<&'static str>,
     /// Where that record is.
     pub origin: Option<Origin>,
-    /// Who led the epoch of the record, when the log says.
+    /// The leader of the record's epoch, if known.
     pub leader: Option<NodeId>,
     pub fields: Vec<FieldChange>,
-    /// What else is to be said, for people.
+    /// Additional human-readable detail.
     pub note: Option<String>,
     /// The offset of the record, or of what the note is about.
     pub offset: Offset,
-    /// When, as far as it is known.
     pub time: Option<Timestamp>,
 }
 
 impl Event<'_> {
-    /// An event of the log around the object.
+    /// Creates an event about the log itself.
     pub fn of_log(kind: EventKind, offset: Offset, note: String) -> Self {
         Self {
             kind,

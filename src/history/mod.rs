@@ -1,8 +1,8 @@
-//! Every change of the objects that are asked for, from one pass over the log; and the story of the whole cluster.
+//! The history of selected objects, built in one pass over the log, and a summary history of the whole cluster.
 //!
-//! A history begins where the log can be replayed from: offset 0, or a snapshot, which has the objects as they were
-//! without saying since when. Open the log with [`Base::Earliest`](crate::log::Base) for the longest one. Records
-//! about an object that had no effect are events as well, and so are snapshots taken meanwhile and missing offsets.
+//! A history starts where replay can start: at offset 0, or at a snapshot, which does not record when its objects were
+//! set. Open the log with [`Base::Earliest`](crate::log::Base) for the longest history. Records that had no effect,
+//! later snapshots and missing offsets are also events.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -31,9 +31,9 @@ use std::sync::Arc;
 /// Which part of a history is reported.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Bounds {
-    /// From this offset or time on.
+    /// The inclusive start.
     pub from: Option<Moment>,
-    /// Up to this offset or time, itself included.
+    /// The inclusive end.
     pub to: Option<Moment>,
 }
 
@@ -51,14 +51,14 @@ impl Bounds {
     }
 }
 
-/// Listens to a pass over a log and hands each event of the objects that are asked for to a sink.
+/// Observes a pass over a log and sends the events of the selected objects to a sink.
 pub struct History<'a, S> {
     log: &'a Log,
     query: Query,
     bounds: Bounds,
     names: TopicNames<'a>,
     leaders: BTreeMap<Epoch, NodeId>,
-    /// What happened to the log and was not reported yet, the earliest first.
+    /// Events about the log itself that are not yet reported, oldest first.
     notes: Peekable<std::vec::IntoIter<Event<'a>>>,
     sink: S,
     is_alone: bool,
@@ -67,7 +67,7 @@ pub struct History<'a, S> {
 }
 
 impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
-    /// The history of what is asked for, to be given to a pass over the same log.
+    /// Creates an observer for a pass over the same `log`.
     pub fn new(log: &'a Log, query: Query, bounds: Bounds, sink: S) -> Self {
         Self {
             log,
@@ -83,8 +83,8 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
         }
     }
 
-    /// Continues with what a log grew by: `before` is the state before it, and `files` are the new ones among
-    /// [`Log::passed_over`]. `met`: how many events there were.
+    /// Resumes after the log has grown. `before` is the previous image, `files` the range of new entries in
+    /// [`Log::passed_over`], and `met` the number of events so far.
     pub fn after(mut self, before: &'a Image, files: Range<usize>, met: u64) -> Self {
         let files = self.log.passed_over().get(files).unwrap_or_default();
         self.notes = notes::notes(self.log, files, before.provenance().offset).into_iter().peekable();
@@ -94,14 +94,14 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
         self
     }
 
-    /// The same, for whoever wants nothing of the pass but the events: the image that it makes then lacks the
-    /// partitions that are not asked for, which is nearly all of it, and its problems mean nothing.
+    /// Skips unselected partitions, for callers that need only the events. The resulting image is incomplete and its
+    /// problems are meaningless.
     pub fn alone(mut self) -> Self {
         self.is_alone = true;
         self
     }
 
-    /// Reads a whole log, the one that this is the history of. None when the progress was stopped.
+    /// Reads all of `log`, which must be the log this history was created for. Returns `None` if cancelled.
     pub fn read(self, log: &'a Arc<Log>, progress: &dyn Progress) -> Option<(State, Self)> {
         let mut pass = Pass::new(log, self.earlier());
         if !pass.read_with_progress(0..log.batch_count(), progress) {
@@ -114,12 +114,12 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
         Some(pass.finish_with())
     }
 
-    /// How many events there are of the objects, in and out of bounds.
+    /// The number of object events, including those out of bounds.
     pub fn met(&self) -> u64 {
         self.met
     }
 
-    /// How many events were handed out, those of the log left out.
+    /// The number of object events sent to the sink.
     pub fn told(&self) -> u64 {
         self.told
     }
@@ -129,7 +129,7 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
         &self.names
     }
 
-    /// Hands out the records in the log that are older than the snapshot that the history begins with. They come first.
+    /// Emits the log records that precede the initial snapshot. Call this before the pass.
     pub fn earlier(mut self) -> Self {
         let log = self.log;
         if log.checkpoint().is_none() {
@@ -149,7 +149,7 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
         self
     }
 
-    /// Hands out what happened to the log after the last event.
+    /// Emits the log events that follow the last object event.
     pub fn close(&mut self) {
         if self.met > 0 {
             self.tell_notes(None);
@@ -175,7 +175,7 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
         let origin = self.log.origin(at);
         let (offset, time) = origin.as_ref().map_or((Offset(-1), None), |o| (o.offset, Some(o.time)));
         if origin.as_ref().is_some_and(|o| o.in_checkpoint) {
-            // The snapshot comes before everything that the log says after it.
+            // Snapshot records precede all log events, so there is nothing to emit yet.
         } else if self.met > 0 {
             self.tell_notes(Some(offset));
         } else {
@@ -191,7 +191,7 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
         (self.sink)(&Event { kind, about, record, origin, leader, fields, note, offset, time });
     }
 
-    /// Hands out a record that did not apply as others do.
+    /// Emits an event for a record that was not applied normally.
     fn tell_record(&mut self, kind: EventKind, at: RecordRef, record: &MetadataRecord<'a>, note: &str) {
         let about = self.names.of_record(record);
         if self.query.fits(&about) {
@@ -199,10 +199,10 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
         }
     }
 
-    /// Hands out records that have no effect.
+    /// Emits events for records that had no effect.
     fn unapplied(&mut self, kind: EventKind, held: &[RecordRef], note: &str) {
         let records = Records::of(self.log);
-        // Topics that never came to be have names, too.
+        // Learn the names of topics whose creation was never applied.
         for record in held.iter().filter_map(|&at| records.read(at)) {
             self.names.learn_new(&record);
         }
@@ -213,7 +213,7 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
         }
     }
 
-    /// What an object is called, and whose it is where its record says it.
+    /// The subject of a change, including its principal or leader if it has one.
     fn about(&self, change: &ObjectChange<'_>) -> About<'a> {
         let named = self.names.about(change.id.clone());
         match (&change.id, change.after.or(change.before)) {
@@ -227,7 +227,7 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
         }
     }
 
-    /// Hands out what a record did to an object.
+    /// Emits an event for a change to an object.
     fn tell_change<'c>(&mut self, at: RecordRef, about: About<'a>, change: &ObjectChange<'c>)
     where
         'a: 'c,
@@ -270,7 +270,7 @@ fn level_note(id: &Id, after: Option<Part<'_>>) -> Option<String> {
 
 impl<'a, S: FnMut(&Event<'a>)> Observer for History<'a, S> {
     fn batch(&mut self, batch: &Batch<'_>) {
-        // The borrow of the log outlives that of the call.
+        // Fetch the batch from the log again to get the longer lifetime.
         let Some(batch) = self.log.batch(batch.index()).filter(|b| !b.counts() && !b.header().is_control()) else {
             return;
         };
@@ -296,7 +296,7 @@ impl<'a, S: FnMut(&Event<'a>)> Observer for History<'a, S> {
             }
             _ => {}
         }
-        // Of a topic that is deleted nobody wants to read that its partitions are gone, too.
+        // Skip side effects, such as a deleted topic's partitions, if the main object was reported.
         let mut is_told = false;
         changes(change, records, &mut |change| {
             if change.is_side_effect && is_told {

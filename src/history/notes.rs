@@ -1,10 +1,10 @@
-//! What happened to a log between the changes of an object: snapshots were taken, offsets are missing.
+//! Events about the log itself: snapshots and missing offsets.
 
 use super::event::{Event, EventKind};
 use crate::ids::Offset;
 use crate::log::{FileKind, IgnoredFile, Log};
 
-/// Snapshots among files that are not part of the state, and missing offsets after this one, by offset.
+/// Returns events for the snapshots among the ignored `files` and for offsets missing after `after`, sorted by offset.
 pub(super) fn notes<'a>(log: &Log, files: &[IgnoredFile], after: Offset) -> Vec<Event<'a>> {
     let snapshot = |file: &IgnoredFile| {
         let name = file.path.file_name()?.to_string_lossy();

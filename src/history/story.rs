@@ -1,5 +1,5 @@
-//! The story of a cluster: elections, brokers that go and come back, topics, configs, rights, features. What follows from
-//! an event is counted with it.
+//! A summary history of a cluster: elections, broker outages, and changes to topics, configs, permissions and features.
+//! Consequences are counted under the event that caused them.
 
 use super::notes::notes;
 use super::{Bounds, EventKind};
@@ -18,24 +18,24 @@ use std::sync::Arc;
 /// One line of the story.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Happening {
-    /// The word of JSON: `broker`, `leader`, `topic`, ...
+    /// The event name in JSON: `broker`, `leader`, `topic`, ...
     pub event: &'static str,
     pub offset: Offset,
     pub time: Timestamp,
-    /// What it happened to, as every command takes it. Raw; none for several.
+    /// The affected object in unescaped query syntax, or `None` if there are several.
     pub object: Option<String>,
-    /// What happened. Raw.
+    /// What happened, unescaped.
     pub words: String,
 }
 
-/// Listens to a pass over a log and keeps what is worth telling.
+/// Observes a pass over a log and collects the notable events.
 pub struct Story {
-    /// Nothing is in it but the log, from which records are read.
+    /// An empty image, used only to read records from the log.
     empty: Image,
     bounds: Bounds,
     reveal: bool,
     happened: Vec<Happening>,
-    /// What may still have consequences.
+    /// The event whose consequences are still being counted.
     open: Option<Open>,
     /// When the last batch with data was written.
     now: Option<Timestamp>,
@@ -46,15 +46,15 @@ pub struct Story {
     /// How many partitions have no leader.
     offline: u64,
     leader: Option<NodeId>,
-    /// Brokers that were up once.
+    /// Brokers that have been up at least once.
     known: HashSet<i32>,
-    /// Brokers that have registered and were not up since.
+    /// Brokers that have registered but not come up yet.
     starting: HashSet<i32>,
-    /// The Kafka that each node runs, brokers apart from controllers.
+    /// The Kafka release of each node, by role and id.
     releases: HashMap<(Kind, i32), String>,
 }
 
-/// An event, while its consequences are counted.
+/// An event whose consequences are still being counted.
 struct Open {
     what: Happening,
     of: Cause,
@@ -63,23 +63,23 @@ struct Open {
 
 enum Cause {
     Broker,
-    /// A new topic, with what is set for it.
+    /// A new topic and its configs.
     Topic {
         id: Uuid,
         name: Arc<str>,
         partitions: u64,
         settings: Vec<String>,
     },
-    /// More partitions of a topic.
+    /// Partitions added to a topic.
     Partitions {
         id: Uuid,
         count: u64,
     },
-    /// Nothing that the log shows.
+    /// The log shows no cause.
     Unknown,
 }
 
-/// What became of partitions.
+/// Counts of partition leadership changes.
 #[derive(Default)]
 struct Moves {
     first: Option<(Uuid, i32)>,
@@ -108,7 +108,7 @@ impl Moves {
         self.moved.saturating_add(self.offline).saturating_add(self.online)
     }
 
-    /// `31 partitions get another leader, 2 go offline`.
+    /// `31 partitions get a new leader, 2 go offline`.
     fn words(&self) -> String {
         let mut words: Vec<String> = Vec::new();
         for (count, one, many) in [
@@ -133,14 +133,14 @@ impl Moves {
     }
 }
 
-/// So many settings are named with a new topic.
+/// The maximum number of configs listed for a new topic.
 const SETTINGS: usize = 3;
 
-/// What happens within this time may have one cause, in milliseconds.
+/// Events within this many milliseconds may share a cause.
 const TOGETHER: i64 = 1000;
 
 impl Story {
-    /// That of a log, to be given to a pass over it. Secrets are reported only where they may be revealed.
+    /// Creates an observer for a pass over `log`. Secrets are shown only if `reveal` is set.
     pub fn of(log: &Arc<Log>, bounds: Bounds, reveal: bool) -> Self {
         Self {
             empty: Image::empty(Arc::clone(log)),
@@ -160,12 +160,12 @@ impl Story {
         }
     }
 
-    /// Continues with what the log has grown to.
+    /// Switches to the new `log` after it has grown.
     pub fn go_on(&mut self, log: &Arc<Log>) {
         self.empty = Image::empty(Arc::clone(log));
     }
 
-    /// What happened since the last time, the earliest first.
+    /// Returns the events since the last call, oldest first.
     pub fn take(&mut self) -> Vec<Happening> {
         self.close();
         let bounds = self.bounds;
@@ -173,7 +173,7 @@ impl Story {
         happened.filter(|one| bounds.hold(one.offset, Some(one.time))).collect()
     }
 
-    /// Offsets that are missing, which may hide anything.
+    /// Returns an event for each range of missing offsets.
     pub fn missing(log: &Log) -> Vec<Happening> {
         let missing = notes(log, &[], Offset(i64::MIN)).into_iter().filter(|note| note.kind == EventKind::Missing);
         let told = missing.map(|note| {
@@ -265,7 +265,7 @@ impl Story {
                 format!("broker {id} restarted without a clean shutdown{}", news.unwrap_or_default())
             }
             (Some(_), _) if is_tried_again => format!("broker {id} registered again without having been up"),
-            // It says more when it is up.
+            // Without a release change, wait and report the broker when it is up.
             (Some(_), _) if has_registered => match news {
                 Some(news) => format!("broker {id} started again{news}"),
                 None => return,
@@ -286,7 +286,7 @@ impl Story {
         }
     }
 
-    /// `, with Kafka 4.4 (4.3 before)`, where a node runs another release than before.
+    /// Records a node's release. Returns `, with Kafka 4.4 (4.3 before)` if it changed.
     fn release(&mut self, kind: Kind, id: i32, registration: RecordRef) -> Option<String> {
         let records = Records::of(self.empty.log());
         let max = match kind {
@@ -315,7 +315,7 @@ impl Story {
         }
     }
 
-    /// Takes in what a snapshot holds: when it happened is unknown.
+    /// Tracks a snapshot record without emitting an event, since its time is unknown.
     fn learn(&mut self, change: &Change) {
         match change {
             Change::Partition { before, after, .. } => self.count_offline(before.as_ref(), after),
@@ -372,7 +372,7 @@ impl Story {
         self.tell("topic-deleted", at, Some(format!("topic:{name}")), format!("topic {name} deleted ({partitions})"));
     }
 
-    /// What is reported in the words of a comparison.
+    /// Reports any other change with the same wording as `diff`.
     fn others(&mut self, at: RecordRef, change: &Change) {
         let mut told = Vec::new();
         differences_in(change, &self.empty, &mut |difference| {
@@ -389,7 +389,7 @@ impl Observer for Story {
     fn batch(&mut self, batch: &Batch<'_>) {
         self.in_snapshot = batch.in_checkpoint();
         self.batch = batch.header().base_offset;
-        // That of a control batch is reported by its election, which needs the one before.
+        // Skip control batches: an election reports the time since the last data batch.
         if !batch.header().is_control() {
             self.now = Some(batch.header().max_timestamp);
         }
@@ -478,15 +478,15 @@ impl Observer for Story {
                     self.others(at, change);
                 }
             }
-            // Producers ask for ids all the time; mirrors are a draft.
+            // Producer id allocation is routine, and mirrors are a draft feature.
             Change::None | Change::ElrCleared { .. } | Change::Mirror { .. } | Change::ProducerIds { .. } => {}
         }
     }
 }
 
-/// The same in fewer lines, for people: what happened to several nodes at once, and many changes of a kind at once.
+/// Condenses a story by merging simultaneous events on several nodes and bursts of changes of one kind.
 pub fn together(happened: Vec<Happening>) -> Vec<Happening> {
-    /// So many names are given.
+    /// The maximum number of names listed.
     const NAMED: usize = 3;
     let are_one = |a: &Happening, b: &Happening| {
         let is_plain = |one: &Happening| {
@@ -526,7 +526,7 @@ pub fn together(happened: Vec<Happening>) -> Vec<Happening> {
     told
 }
 
-/// What happens again and again in the same words, once.
+/// Collapses consecutive identical events.
 fn repeated(happened: Vec<Happening>) -> Vec<Happening> {
     let is_same = |a: &Happening, b: &Happening| a.event == b.event && a.object == b.object && a.words == b.words;
     let once = |same: &[Happening]| {
@@ -540,11 +540,11 @@ fn repeated(happened: Vec<Happening>) -> Vec<Happening> {
     happened.chunk_by(is_same).filter_map(once).collect()
 }
 
-/// `brokers 1, 2 and 3 up`.
+/// Merges the same event on several nodes: `brokers 1, 2 and 3 up`.
 fn nodes_together(happened: Vec<Happening>) -> Vec<Happening> {
-    /// So many lines one looks back.
+    /// How many lines to search back.
     const BACK: usize = 20;
-    /// A line, and when it is about a node, the ids of all of which the rest is true.
+    /// A line and, for node events, the node kind, the merged ids and the text they share.
     struct Line {
         one: Happening,
         of: Option<(String, Vec<i32>, String)>,

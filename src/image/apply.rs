@@ -12,11 +12,11 @@ impl Image {
         self.topics.set_partition(topic, partition)
     }
 
-    /// Applies one record that counts: of no transaction, or of one that ended. Returns what it did, and
-    /// a remark when Kafka's controller would stop at it while the image takes it.
+    /// Applies a record that is outside any transaction or in a committed one. Returns the change, plus a conflict if
+    /// the record applies but is worth reporting, as when Kafka's controller would stop at it.
     ///
     /// # Errors
-    /// When the record meets a state that it cannot apply to; the image is then as before.
+    /// When the record cannot be applied to the current state. The image is then unchanged.
     // Each arm follows the replay method of the delta class that Kafka gives the record to.
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
     pub fn apply(
@@ -73,7 +73,7 @@ impl Image {
             }
             R::ZkMigrationState(r) => {
                 let before = self.migration;
-                // A state that is reported again is as old as it was.
+                // If the state is unchanged, keep the record that first set it.
                 let since = before.filter(|(state, _)| *state == r.zk_migration_state);
                 let after = since.unwrap_or((r.zk_migration_state, at));
                 self.migration = Some(after);
@@ -94,8 +94,8 @@ impl Image {
     }
 }
 
-/// Producer ids that are given out a second time.
-// Kafka: the image takes them; ProducerIdControlManager.replay throws unless they rise.
+/// Returns a conflict if producer ids would be allocated twice.
+// Kafka: the image accepts them; ProducerIdControlManager.replay throws unless they increase.
 fn producer_ids_fall(before: (i64, RecordRef), after: (i64, RecordRef)) -> Option<Conflict> {
     (after.0 <= before.0).then(|| {
         Conflict::new(Code::InvalidValue, after.1, "the next producer id does not increase, so ids are reused")
@@ -105,7 +105,7 @@ fn producer_ids_fall(before: (i64, RecordRef), after: (i64, RecordRef)) -> Optio
     })
 }
 
-// Kafka: SecurityUtils.parseKafkaPrincipal wants type:name of owner, requester and renewers.
+// Kafka: SecurityUtils.parseKafkaPrincipal requires type:name for owner, requester and renewers.
 fn check_principals(at: RecordRef, record: &DelegationTokenRecord<'_>) -> Result<(), Conflict> {
     let is_principal = |text: Text<'_>| text.bytes().contains(&b':');
     let is_fine = [record.owner, record.requester].into_iter().chain(record.renewers.iter()).all(is_principal);

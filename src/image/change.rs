@@ -1,7 +1,7 @@
 //! What a record did to the image: the object, and what was there before and after.
 //!
-//! One stream of these feeds history, following, growth and the browser. Values are handles and shared
-//! parts, so making one costs little; fields are compared by whoever wants them.
+//! History, follow mode, growth and the browser all consume this stream. A change holds handles and shared data, so it
+//! is cheap to create. Consumers compare fields themselves if they need to.
 
 use super::cluster::{Broker, Controller};
 use super::configs::{Resource, ResourceConfigs};
@@ -17,7 +17,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum Change {
-    /// No effect on any object: a NoOpRecord, the deletion of what is not there.
+    /// No effect, as for a NoOpRecord or the deletion of something that does not exist.
     None,
     /// A finalized feature level.
     Feature {
@@ -35,7 +35,7 @@ pub enum Change {
         before: Option<Arc<Broker>>,
         after: Option<Arc<Broker>>,
     },
-    /// A controller was registered, marked or unregistered.
+    /// A controller was registered, decommissioned or unregistered.
     Controller {
         /// `node.id`.
         id: i32,
@@ -66,14 +66,13 @@ pub enum Change {
     Mirror {
         /// The topic's id.
         topic: Uuid,
-        /// The record that said so before.
+        /// The record that set the previous mirror state.
         before: Option<RecordRef>,
-        /// The record that says so now; none out of any mirror.
+        /// The record that sets the new mirror state; `None` if the topic left its mirror.
         after: Option<RecordRef>,
     },
     /// A config was set or deleted.
     Config {
-        /// Whose.
         resource: Resource,
         key: Arc<str>,
         /// The ConfigRecord that set it before.
@@ -82,31 +81,24 @@ pub enum Change {
         after: Option<RecordRef>,
     },
     /// A quota was set or removed.
-    Quota {
-        /// Whose.
-        entity: Entity,
-        key: Arc<str>,
-        before: Option<Quota>,
-        after: Option<Quota>,
-    },
+    Quota { entity: Entity, key: Arc<str>, before: Option<Quota>, after: Option<Quota> },
     /// The next producer id.
     ProducerIds { before: Option<(i64, RecordRef)>, after: (i64, RecordRef) },
-    /// An object of which one record says all was set or removed: an ACL, a SCRAM credential, a delegation token.
+    /// An object defined by a single record was set or removed: an ACL, a SCRAM credential, a delegation token.
     Record {
         /// The record that set it before.
         before: Option<RecordRef>,
         /// The record that sets it now.
         after: Option<RecordRef>,
     },
-    /// kraft.version, by a control record.
+    /// A control record set kraft.version.
     KraftVersion { before: Option<(i16, RecordRef)>, after: (i16, RecordRef) },
-    /// The voters, by a control record: always the whole set.
+    /// A control record replaced the whole voter set.
     Voters { before: Option<Arc<VoterSet>>, after: Arc<VoterSet> },
     /// A leader began an epoch.
     Leader {
-        /// The leadership before it in the log.
+        /// The previous leader in the log.
         before: Option<Arc<EpochLeader>>,
-        /// The new one.
         after: Arc<EpochLeader>,
     },
     /// The state of the ZooKeeper migration.

@@ -1,5 +1,5 @@
-//! Brokers and controllers: what `ClusterDelta`, `BrokerRegistration` and `ControllerRegistration` do,
-//! with the marks of controllers that left permanently.
+//! Brokers and controllers. Follows `ClusterDelta`, `BrokerRegistration` and `ControllerRegistration`, and also tracks
+//! decommissioned controllers.
 
 use super::change::Change;
 use super::conflict::Conflict;
@@ -12,7 +12,7 @@ use crate::source::RecordRef;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// A broker's registration. What the registration record itself says is read from it when asked.
+/// A broker's registration. Fields not stored here are read from the record on demand.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Broker {
     /// `node.id`.
@@ -21,40 +21,37 @@ pub struct Broker {
     pub epoch: i64,
     /// The process that registered.
     pub incarnation: Uuid,
-    /// Whether it is fenced: takes no leadership, serves no clients.
+    /// A fenced broker leads no partitions and serves no clients.
     pub fenced: bool,
-    /// Whether it is going down in an orderly way.
     pub in_controlled_shutdown: bool,
     /// The RegisterBrokerRecord.
     pub registration: RecordRef,
     /// The record that last changed it.
     pub last: RecordRef,
-    /// The record since which `fenced` is as it is. One that only says the same again does not count.
+    /// The record that last changed `fenced`. Records that repeat the same value are ignored.
     pub fenced_by: RecordRef,
-    /// The record since which `in_controlled_shutdown` is as it is.
+    /// The record that last changed `in_controlled_shutdown`.
     pub shutdown_by: RecordRef,
     /// The record that named its log directories.
     pub(super) log_dirs: RecordRef,
     cordoned: RecordRef,
 }
 
-/// Whether a broker takes part.
+/// A broker's registration state.
 // Kafka: BrokerRegistrationState.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Standing {
     /// Neither fenced nor in controlled shutdown: it may lead.
     Active,
-    /// It goes down in an orderly way.
+    /// In controlled shutdown.
     ShuttingDown,
-    /// It is fenced: it takes no part.
     Fenced,
-    /// There is no such broker.
     #[default]
     Unregistered,
 }
 
 impl Standing {
-    /// Its words: "fenced".
+    /// A description for messages, such as "fenced".
     pub fn words(self) -> &'static str {
         match self {
             Self::Active => "active",
@@ -66,7 +63,7 @@ impl Standing {
 }
 
 impl Broker {
-    /// Fenced counts before a controlled shutdown.
+    /// Fencing takes precedence over controlled shutdown.
     pub fn standing(&self) -> Standing {
         match (self.fenced, self.in_controlled_shutdown) {
             (true, _) => Standing::Fenced,
@@ -75,7 +72,7 @@ impl Broker {
         }
     }
 
-    /// The record that told which directories are cordoned.
+    /// The record that set the cordoned directories.
     pub fn cordoned_by(&self) -> RecordRef {
         self.cordoned
     }
@@ -96,31 +93,30 @@ pub struct Controller {
     pub incarnation: Uuid,
     /// The RegisterControllerRecord.
     pub registration: RecordRef,
-    /// The mark, while the registration has one.
+    /// Set while the controller is decommissioned.
     pub mark: Option<Mark>,
 }
 
-/// That a controller left permanently: its registration names `__decommissioned_controller`.
+/// Indicates a decommissioned controller: its registration lists `__decommissioned_controller`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Mark {
-    /// The first record since the last unmarked registration that has the mark.
+    /// The first decommissioning record after the last normal registration.
     pub since: RecordRef,
-    /// The registration that the mark replaced, when the files hold it.
+    /// The registration that it replaced, if the files contain it.
     pub replaced: Option<RecordRef>,
 }
 
 /// PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.
 const SECURITY_PROTOCOLS: std::ops::RangeInclusive<i16> = 0..=3;
 
-/// A broker with what its records say of it.
+/// A broker together with the fields decoded from its records.
 #[derive(Clone, Copy, Debug)]
 pub struct BrokerView<'a> {
-    /// Its state.
     pub broker: &'a Broker,
     pub registration: RegisterBrokerRecord<'a>,
     /// `log.dirs` as directory ids, in the record's order.
     pub log_dirs: Array<'a, Uuid>,
-    /// Cordoned directories: none when the broker has not said.
+    /// Cordoned directories; `None` if the broker has not reported them.
     pub cordoned: Option<Array<'a, Uuid>>,
 }
 
@@ -156,12 +152,12 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Registered brokers by rising id.
+    /// Registered brokers in ascending id order.
     pub fn brokers(&self) -> &BTreeMap<i32, Arc<Broker>> {
         &self.brokers
     }
 
-    /// Registered controllers by rising id.
+    /// Registered controllers in ascending id order.
     pub fn controllers(&self) -> &BTreeMap<i32, Arc<Controller>> {
         &self.controllers
     }
@@ -170,7 +166,7 @@ impl Cluster {
         BrokerView::read(broker, records)
     }
 
-    // Kafka: ClusterDelta.replay(RegisterBrokerRecord) replaces the registration whole.
+    // Kafka: ClusterDelta.replay(RegisterBrokerRecord) replaces the whole registration.
     pub(super) fn register_broker(
         &mut self,
         at: RecordRef,
@@ -184,13 +180,13 @@ impl Cluster {
                 format!("broker {} registers a listener without a name", record.broker_id),
             ));
         }
-        // Kafka: the image takes it as null; ClusterControlManager.replay throws.
+        // Kafka: the image stores it as null; ClusterControlManager.replay throws.
         let mut protocols = record.end_points.iter().map(|e| e.security_protocol);
         let remark = protocols.find(|p| !SECURITY_PROTOCOLS.contains(p)).map(|unknown| {
             let words = format!("broker {} registers an unknown security protocol", record.broker_id);
             Conflict::new(Code::InvalidValue, at, words).values("0 to 3", unknown.to_string()).applied()
         });
-        // A new process of a broker that was fenced is fenced on.
+        // A fenced broker that registers again as fenced keeps its original `fenced_by`.
         let old = self.brokers.get(&record.broker_id);
         let fenced = old.filter(|old| old.fenced == record.fenced);
         let stopping = record.in_controlled_shutdown.value();
@@ -252,7 +248,7 @@ impl Cluster {
         Change::Broker { id, before, after: Some(after) }
     }
 
-    /// FenceBrokerRecord and UnfenceBrokerRecord, the old forms.
+    /// Applies the legacy FenceBrokerRecord or UnfenceBrokerRecord.
     pub(super) fn fence(&mut self, at: RecordRef, id: i32, epoch: i64, fenced: bool) -> Result<Change, Conflict> {
         let mut broker = self.checked(at, id, epoch)?;
         broker.set_fenced(at, fenced);

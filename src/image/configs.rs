@@ -1,6 +1,6 @@
-//! Dynamic configs (`ConfigurationsDelta`): by resource and key, each the ConfigRecord that set it.
+//! Dynamic configs (`ConfigurationsDelta`): maps each resource and key to the ConfigRecord that set it.
 //!
-//! Keys that Kafka 4.2 and later drop when they load a record are kept: they are in the log.
+//! Keys that Kafka 4.2 and later drop on load are kept here, because they are in the log.
 
 use super::Image;
 use super::change::Change;
@@ -32,7 +32,6 @@ impl Configs {
         self.by_resource.iter()
     }
 
-    /// The configs of one resource.
     pub fn get(&self, resource: &Resource) -> Option<&Arc<ResourceConfigs>> {
         self.by_resource.get(resource)
     }
@@ -42,13 +41,12 @@ impl Configs {
         self.by_resource.len()
     }
 
-    /// Whether there is none.
     pub fn is_empty(&self) -> bool {
         self.by_resource.is_empty()
     }
 
-    // Kafka: ConfigurationDelta.replay: null deletes, an empty string is a value; a resource goes with
-    // its last key.
+    // Kafka: ConfigurationDelta.replay: null deletes, an empty string is a value; a resource is removed with its last
+    // key.
     pub(super) fn set(&mut self, at: RecordRef, record: &ConfigRecord<'_>) -> Change {
         let resource = Resource { kind: record.resource_type, name: record.resource_name.to_str().into() };
         let key: Arc<str> = record.name.to_str().into();
@@ -80,7 +78,7 @@ impl Configs {
 }
 
 impl Image {
-    /// The value of a config, from the record that [`Configs`] has of it.
+    /// Reads a config's value from the record that [`Configs`] refers to.
     pub fn config_value(&self, at: RecordRef) -> Option<Cow<'_, str>> {
         match self.records().read(at)? {
             MetadataRecord::Config(record) => Some(record.value?.to_str()),

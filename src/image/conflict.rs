@@ -1,11 +1,11 @@
-//! Records that cannot apply: what they meet, and both sides of it.
+//! Conflicts between a record and the state that it is applied to.
 
 use crate::error::Place;
 use crate::log::Log;
 use crate::problem::{Code, Problem, Severity};
 use crate::source::RecordRef;
 
-/// A record that the image refuses, or takes with a remark.
+/// A record that the image rejects, or applies but reports.
 #[derive(Clone, Debug)]
 pub struct Conflict(Box<Parts>);
 
@@ -42,13 +42,13 @@ impl Conflict {
         self
     }
 
-    /// The record on the other side, and what it says.
+    /// Adds the record that this one conflicts with, and a description of it.
     pub(super) fn against(mut self, record: RecordRef, what: impl Into<String>) -> Self {
         self.0.other = Some((record, what.into()));
         self
     }
 
-    /// The record was applied all the same.
+    /// Notes that the record was applied anyway.
     pub(super) fn applied(mut self) -> Self {
         self.0.applied = true;
         self
@@ -64,18 +64,17 @@ impl Conflict {
         self
     }
 
-    /// A controller does not stop at it.
+    /// Notes that a controller does not stop at this record.
     pub(super) fn goes_on(mut self) -> Self {
         self.0.goes_on = true;
         self
     }
 
-    /// What kind of conflict it is.
     pub fn code(&self) -> Code {
         self.0.code
     }
 
-    /// Whether something that was set before the first offset read could be what the record needs.
+    /// Whether missing records from before the first offset read could explain the conflict.
     pub(super) fn may_lack_history(&self) -> bool {
         match self.0.code {
             Code::UnknownTopic
@@ -90,17 +89,17 @@ impl Conflict {
         }
     }
 
-    /// Whether the record took effect all the same.
+    /// Whether the record was applied despite the conflict.
     pub fn is_applied(&self) -> bool {
         self.0.applied
     }
 
-    /// The record that meets it.
+    /// The record that caused the conflict.
     pub fn record(&self) -> RecordRef {
         self.0.record
     }
 
-    /// The same with places, as a problem.
+    /// Converts the conflict to a problem, resolving its records to file locations.
     pub fn problem(self, log: &Log) -> Problem {
         let parts = *self.0;
         let mut problem = Problem::new(parts.code, place(log, parts.record), parts.summary);
@@ -123,7 +122,7 @@ impl Conflict {
     }
 }
 
-/// The place of a record: file, byte and offset.
+/// Returns a record's file, byte position and offset.
 pub fn place(log: &Log, record: RecordRef) -> Place {
     log.origin(record)
         .map_or_else(Place::default, |origin| Place::file(origin.file).at(origin.position).offset(origin.offset))

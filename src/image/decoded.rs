@@ -1,5 +1,4 @@
-//! What a metadata record turns out to be: read by the typed readers, by a schema that was given, by an
-//! assumption that was asked for, or not at all.
+//! Decodes a metadata record with the typed readers, a user-supplied schema or, on request, the newest known layout.
 
 use super::reader::{unknown_tags_problem, unread_problem};
 use crate::error::Place;
@@ -10,28 +9,28 @@ use crate::record::{self, EncodeFault, Frame, FrameFault, MetadataRecord, Readin
 use crate::schema::Schemas;
 use crate::text::counted;
 
-/// What a metadata record is.
+/// The result of decoding a metadata record.
 #[derive(Clone, Debug)]
 pub enum DecodedRecord<'a> {
-    /// Read as the built-in schemas have it.
+    /// Decoded with the built-in schemas.
     Typed(Reading<'a>),
-    /// Read by a schema that was given: the typed reading has the fields that both know, by name.
+    /// Decoded with a user-supplied schema. The typed reading has the fields common to both schemas, matched by name.
     ByName(Reading<'a>, Box<Decoded<'a>>),
-    /// Of a version that no schema knows; the newest known layout leaves no byte over, and that was
-    /// to be taken permanently.
+    /// An unknown version that the newest known layout decodes with no trailing bytes. Only used if the user asked to
+    /// assume compatibility.
     Assumed(Reading<'a>, Box<Decoded<'a>>, Frame<'a>),
-    /// Of a type that only a given schema knows. It means nothing to an image.
+    /// A type that only a user-supplied schema knows. It has no effect on the image.
     Named(Box<Decoded<'a>>),
-    /// Read by a given schema, and its values do not fit the fields of the built-in one.
+    /// Decoded with a user-supplied schema, but the values do not fit the built-in fields.
     Misfit(Box<Decoded<'a>>, Box<EncodeFault>),
-    /// Read by a given schema, which leaves bytes over.
+    /// Decoded with a user-supplied schema, with trailing bytes.
     Leftover(Box<Decoded<'a>>),
-    /// Not read.
+    /// Could not be decoded.
     Unread(Unread<'a>),
 }
 
 impl<'a> DecodedRecord<'a> {
-    /// What a record of a log means by the schemas that the log is read by.
+    /// Decodes a record with the log's schemas.
     pub fn of(log: &'a Log, record: &Record<'a>) -> Self {
         let value = record.value().unwrap_or_default();
         if log.has_only_built_in_schemas() {
@@ -76,7 +75,7 @@ impl<'a> DecodedRecord<'a> {
         match (record::read(stand_in), assumed) {
             (Ok(reading), None) => Self::ByName(reading, decoded),
             (Ok(reading), Some(frame)) => Self::Assumed(reading, decoded, frame),
-            // What was just written reads.
+            // Not expected: we encoded these bytes ourselves.
             (Err(unread), _) => Self::Unread(unread),
         }
     }
@@ -92,7 +91,7 @@ impl<'a> DecodedRecord<'a> {
         Self::Unread(Unread::Frame(fault))
     }
 
-    /// The record as an image takes it.
+    /// The typed record to apply to an image, if any.
     pub fn reading(&self) -> Option<&Reading<'a>> {
         match self {
             Self::Typed(reading) | Self::ByName(reading, _) | Self::Assumed(reading, ..) => Some(reading),
@@ -100,7 +99,7 @@ impl<'a> DecodedRecord<'a> {
         }
     }
 
-    /// The record by the schema that was given or assumed, when it is not the built-in one.
+    /// The record as decoded with a user-supplied or assumed schema, if one was used.
     pub fn decoded(&self) -> Option<&Decoded<'a>> {
         match self {
             Self::ByName(_, decoded)
@@ -112,7 +111,7 @@ impl<'a> DecodedRecord<'a> {
         }
     }
 
-    /// The frame as it is in the value.
+    /// The original frame of the value.
     pub fn frame(&self) -> Option<Frame<'a>> {
         match self {
             Self::Typed(reading) => Some(reading.frame),
@@ -130,7 +129,7 @@ impl<'a> DecodedRecord<'a> {
         }
     }
 
-    /// How many tagged fields it holds that its schema does not know.
+    /// The number of tagged fields that the schema does not know.
     pub fn unknown_tags(&self) -> u32 {
         match (self, self.decoded()) {
             (Self::Typed(reading), _) => reading.unknown_tags,
@@ -139,7 +138,7 @@ impl<'a> DecodedRecord<'a> {
         }
     }
 
-    /// What of it was not understood.
+    /// Returns a problem if any part of the record was not understood.
     pub fn problem(&self, place: impl FnOnce() -> Place) -> Option<Problem> {
         let version = |frame: &Frame<'_>| format!("version {}", frame.version);
         match self {
@@ -177,7 +176,7 @@ impl<'a> DecodedRecord<'a> {
         }
     }
 
-    /// The name of its type: of its schema, or `record` when none knows it.
+    /// The schema name, or `record` for an unknown type.
     pub fn type_name(&self) -> &str {
         if let Some(decoded) = self.decoded() {
             return decoded.schema.name();
@@ -186,15 +185,14 @@ impl<'a> DecodedRecord<'a> {
         self.frame().and_then(built_in).map_or("record", |schema| schema.name())
     }
 
-    /// Whether the image does without it although it may matter there.
+    /// Whether the record cannot be applied even though it might affect the image.
     pub(super) fn is_missed(&self) -> bool {
         !matches!(self, Self::Named(_)) && self.reading().is_none()
     }
 }
 
-/// The record of a typed reading, or of a value with bytes after it.
 impl<'a> DecodedRecord<'a> {
-    /// The record as far as it reads, also with bytes left over.
+    /// The typed record, even if it has trailing bytes.
     pub fn record(&self) -> Option<&MetadataRecord<'a>> {
         match self {
             Self::Unread(Unread::Leftover(_, record, _)) => Some(record),

@@ -8,8 +8,8 @@ use crate::problem::{Code, Problem, Problems};
 use crate::source::RecordRef;
 use std::collections::HashMap;
 
-/// Says of each broker whose directory another one had first that a controller stops at the record that names it.
-// Kafka: ClusterControlManager keeps the broker of each directory, and throws when it is another one.
+/// Reports each broker that registers a directory that belongs to another broker. A controller stops at such a record.
+// Kafka: ClusterControlManager tracks the owner of each directory and throws if another broker claims it.
 pub(super) fn shared(log: &Log, image: &Image, problems: &mut Problems) {
     let mut brokers: Vec<_> = image.cluster().brokers().values().collect();
     brokers.sort_by_key(|broker| broker.log_dirs);

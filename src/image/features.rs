@@ -21,12 +21,12 @@ pub struct Features {
 }
 
 impl Features {
-    /// The level of metadata.version; none in a log that 3.0 to 3.2 began.
+    /// The metadata.version level; `None` in a log created by 3.0 to 3.2.
     pub fn metadata_version(&self) -> Option<(i16, RecordRef)> {
         self.metadata_version
     }
 
-    /// The other features by name; level 0 is off and not here.
+    /// The other features, by name. Disabled features (level 0) are omitted.
     pub fn others(&self) -> impl Iterator<Item = (&Arc<str>, i16, RecordRef)> {
         self.others.iter().map(|(name, &(level, record))| (name, level, record))
     }
@@ -55,7 +55,7 @@ impl Features {
         let name = record.name.to_str();
         let level = record.feature_level;
         match &*name {
-            // Kafka: FeaturesDelta skips it since 4.0; the truth is in the control records.
+            // Kafka: FeaturesDelta skips it since 4.0; the control records are authoritative.
             KRAFT_VERSION => Ok((
                 Change::None,
                 unsupported(at, &name, level).or_else(|| {
@@ -90,8 +90,8 @@ impl Features {
         }
     }
 
-    // Kafka: MetadataVersion.fromFeatureLevel throws for a level that the reading release does not
-    // know. We keep what the log says, but for what no release can mean.
+    // Kafka: MetadataVersion.fromFeatureLevel throws for a level that the reading release does not know. We accept any
+    // level from 1 up.
     fn set_metadata_version(&mut self, at: RecordRef, level: i16) -> Result<(Change, Option<Conflict>), Conflict> {
         if level < 1 {
             let mut conflict = Conflict::new(Code::InvalidValue, at, "metadata.version is set to an invalid level")
@@ -131,8 +131,9 @@ impl Features {
     }
 }
 
-/// Says of a level above those of every release that controllers stop at it. Level 0 is off, which all take.
-// Kafka: FeatureControlManager.replay(FeatureLevelRecord) throws outside the range of its own software.
+/// Returns a conflict for a level that no release supports, since controllers stop at it. Level 0 (off) is always
+/// accepted.
+// Kafka: FeatureControlManager.replay(FeatureLevelRecord) throws outside the range that its build supports.
 fn unsupported(at: RecordRef, name: &str, level: i16) -> Option<Conflict> {
     let known = features::feature(name);
     let highest = known.and_then(|feature| feature.levels.last()).map_or(0, |last| last.level);

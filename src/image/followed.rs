@@ -1,4 +1,4 @@
-//! A state that continues with its log.
+//! Keeps a state up to date as its log grows.
 
 use super::observer::{NoObserver, Observer};
 use super::state::{Paused, State};
@@ -12,8 +12,8 @@ use std::time::Duration;
 
 /// The state of a log that a node writes to.
 ///
-/// [`advance`](Self::advance) looks once what came, takes it in and returns; it never waits. Whoever shows
-/// the state keeps this in a thread of its own and calls it every [`PAUSE`](Self::PAUSE):
+/// [`advance`](Self::advance) polls once for new records and applies them; it never waits. To show a live state, call
+/// it from a dedicated thread every [`PAUSE`](Self::PAUSE):
 ///
 /// ```no_run
 /// use kraftlens::image::{Followed, State};
@@ -32,35 +32,34 @@ use std::time::Duration;
 /// # }
 /// ```
 ///
-/// A [`State`] that it gives is one of its own, as [`State::read`] makes them, and does not change; it
-/// shares all that did not change with the one before. To observe each change, call
-/// [`look`](Self::look) and then [`read`](Self::read) with an [`Observer`] instead of `advance`.
+/// Each returned [`State`] is independent and immutable, like one from [`State::read`], and shares unchanged data with
+/// the previous one. To observe each change, call [`look`](Self::look) and then [`read`](Self::read) with an
+/// [`Observer`] instead of `advance`.
 #[derive(Debug)]
 pub struct Followed {
     follower: Follower,
     log: Arc<Log>,
     paused: Paused,
-    /// How many batches of the log were taken in; none while all of the log is still to be read.
+    /// The number of batches applied; `None` if the whole log has yet to be read.
     taken: Option<usize>,
 }
 
-/// What came since a log was looked at.
+/// What changed since the log was last polled.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum News {
-    /// More of the same log.
+    /// The log grew.
     More {
-        /// The new batches, as places in the table of all batches.
+        /// The indexes of the new batches.
         batches: Range<usize>,
-        /// Snapshots that were taken, as places in [`Log::passed_over`].
+        /// The new snapshots, as indexes into [`Log::passed_over`].
         snapshots: Range<usize>,
     },
-    /// All of the log is read again, mostly because the node cut it or has another in its place
-    /// ([`Diverged::is_loss`]).
+    /// The whole log is read again, usually because the node truncated or replaced it ([`Diverged::is_loss`]).
     Other(Diverged),
 }
 
 impl News {
-    /// What a log has grown by.
+    /// Returns what `after` adds to `before`.
     fn between(before: &Log, after: &Log) -> Self {
         Self::More {
             batches: before.batch_count()..after.batch_count(),
@@ -70,21 +69,21 @@ impl News {
 }
 
 impl Followed {
-    /// How long to wait between two looks: an active controller writes a record every half a second, also
-    /// when nothing happens (`metadata.max.idle.interval.ms`).
+    /// The polling interval. An active controller writes a record every half second even when idle
+    /// (`metadata.max.idle.interval.ms`).
     pub const PAUSE: Duration = Duration::from_millis(250);
 
     /// Opens a log and reads its state.
     ///
     /// # Errors
-    /// Those of [`Log::open`]; and when what is there cannot grow, see [`Follower::new`].
+    /// Fails like [`Log::open`], or if the input cannot grow; see [`Follower::new`].
     pub fn open(path: &Path, options: Options) -> Result<Self> {
         let mut followed = Self::new(path, options)?;
         followed.read(NoObserver);
         Ok(followed)
     }
 
-    /// Opens a log, of which [`read`](Self::read) then reads all.
+    /// Opens a log without replaying it. The next [`read`](Self::read) replays all of it.
     ///
     /// # Errors
     /// As [`open`](Self::open).
@@ -94,30 +93,30 @@ impl Followed {
         Ok(Self { follower: Follower::new(&log, &options)?, paused: Paused::new(&log, |_| true), log, taken: None })
     }
 
-    /// The log as it was when it was last looked at.
+    /// The log at the last poll.
     pub fn log(&self) -> &Arc<Log> {
         &self.log
     }
 
-    /// The image of what was read.
+    /// The image built so far.
     pub fn image(&self) -> &Image {
         self.replay().image()
     }
 
-    /// The image of what was read, and the records of a transaction that is open.
+    /// The image built so far, and the pending records of any open transaction.
     pub fn replay(&self) -> &Replay {
         self.paused.replay()
     }
 
-    /// The state of what was read.
+    /// The state built so far.
     pub fn state(&self) -> State {
         self.paused.clone().go_on(&self.log, NoObserver).finish()
     }
 
-    /// Looks what came, and takes it in; nothing when nothing came.
+    /// Polls for new records and applies them. Returns `None` if nothing changed.
     ///
     /// # Errors
-    /// When the operating system refuses, or the directory is gone.
+    /// On an I/O error, or if the directory no longer exists.
     pub fn advance(&mut self) -> Result<Option<News>> {
         let news = self.look()?;
         if news.is_some() {
@@ -126,7 +125,7 @@ impl Followed {
         Ok(news)
     }
 
-    /// Looks what came. The state has it when it is [`read`](Self::read).
+    /// Polls for new records. They are applied by the next [`read`](Self::read).
     ///
     /// # Errors
     /// As [`advance`](Self::advance).
@@ -150,10 +149,10 @@ impl Followed {
         Ok(Some(news))
     }
 
-    /// Reads what was not read yet, and passes it to an observer, which it gives back.
+    /// Applies all unread records, notifying the observer, and returns the observer.
     pub fn read<O: Observer>(&mut self, observer: O) -> O {
         let log = Arc::clone(&self.log);
-        // Taken, not cloned: what only one image has is changed in place.
+        // Move instead of cloning, so that unshared data can be updated in place.
         let paused = std::mem::replace(&mut self.paused, Paused::new(&log, |_| true));
         let mut pass = paused.go_on(&log, observer);
         match self.taken {

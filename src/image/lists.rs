@@ -1,18 +1,17 @@
-//! The lists of brokers of a partition, for whoever asks millions whether a broker is in one.
+//! A partition's broker lists, optimized for membership tests over millions of partitions.
 
 use super::partition::Partition;
 use super::records::Records;
 use crate::record::{self, Array, MetadataRecord, PartitionChangeRecord};
 
-/// A list of brokers that a partition has.
+/// Selects one of a partition's broker lists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BrokerList {
     Replicas,
-    /// Those in sync.
     Isr,
-    /// Those that a reassignment removes.
+    /// Replicas that a reassignment removes.
     Removing,
-    /// Those that a reassignment adds.
+    /// Replicas that a reassignment adds.
     Adding,
     /// Eligible leader replicas (KIP-966).
     Elr,
@@ -20,17 +19,16 @@ pub enum BrokerList {
     LastKnownElr,
 }
 
-/// What a partition keeps of the ids in all its lists, so that few records have to be read to know who is
-/// there: a bit for each id, of 23, and whether that shows all. A record in memory costs more than all else that
-/// is done with a partition.
+/// A filter over the broker ids in all of a partition's lists: 23 bits indexed by id modulo 23, plus a bit that says
+/// whether the filter is exact. It avoids most record reads, which cost more than any other work on a partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Named(pub(super) u32);
 
 impl Named {
-    /// How many bits it takes.
+    /// The total number of bits used.
     pub(super) const BITS: u32 = Self::IDS + 1;
     const IDS: u32 = 23;
-    /// No id is as great as there are bits, and no list has one that is no replica.
+    /// Set if every id is in `0..IDS` and every list contains only replicas.
     const EXACT: u32 = 1 << Self::IDS;
 
     #[inline(always)]
@@ -41,7 +39,8 @@ impl Named {
         Self(all & !Self::EXACT | if is_exact { Self::EXACT } else { 0 })
     }
 
-    /// The bits of some ids, and the bit above them if any id is negative or too great to have its own.
+    /// Returns the bits for these ids, plus the next higher bit if any id is negative or too large for a bit of its
+    /// own.
     #[inline(always)]
     fn seen(list: Array<'_, i32>) -> u32 {
         let mut bits = 0;
@@ -56,7 +55,7 @@ impl Named {
         1 << (broker.cast_unsigned() % Self::IDS)
     }
 
-    /// Whether a broker is in a list; nothing when only the record shows.
+    /// Whether a broker is in a list; `None` if the record must be read to decide.
     #[inline]
     fn has(self, list: BrokerList, broker: i32) -> Option<bool> {
         if self.0 & Self::bit(broker) == 0 {
@@ -70,13 +69,13 @@ impl Named {
     }
 }
 
-/// Whether a broker is in a list of a partition. The record is read only where nothing else shows.
+/// Whether a broker is in one of a partition's lists. Reads the record only if the filter cannot decide.
 #[inline]
 pub(super) fn has(partition: &Partition, list: BrokerList, broker: i32, records: Records<'_>) -> bool {
     partition.named().has(list, broker).unwrap_or_else(|| read(partition, list, records).contains(&broker))
 }
 
-/// One list by itself. No record is read for one that is known to be empty.
+/// Reads a single list, skipping the record if the list is known to be empty.
 #[inline(always)]
 pub(super) fn read<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
     let is_empty = match list {
@@ -89,7 +88,7 @@ pub(super) fn read<'a>(partition: &Partition, list: BrokerList, records: Records
 
 fn from_record<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
     let at = partition.set_by(list);
-    // Most partitions were never changed: what comes after the list in such a record is not read.
+    // Most partitions never change, so decode their PartitionRecord only as far as the requested list.
     let place = match list {
         BrokerList::Replicas => Some(0),
         BrokerList::Isr => Some(1),

@@ -1,9 +1,9 @@
 //! The cluster image: the only place that knows what a metadata record does (`apply.rs`).
 //!
-//! An image owns itself (`Send + Sync + 'static`): it holds an `Arc` of the log that it was read from, and
-//! handles of 8 bytes into it instead of copies. A clone shares topics and registrations. Its parts are
-//! those of Kafka's `MetadataImage`, and beside them what Kafka keeps elsewhere or nowhere: the quorum,
-//! the ZooKeeper migration, marks, static configs, transactions.
+//! An image is self-contained (`Send + Sync + 'static`): it holds an `Arc` of its log, and 8-byte handles into it
+//! instead of copies. Clones share topics and registrations. It has the parts of Kafka's `MetadataImage`, plus what
+//! Kafka keeps elsewhere or not at all: the quorum, the ZooKeeper migration, decommissioned controllers, static configs
+//! and transactions.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -66,7 +66,7 @@ use crate::log::Log;
 use crate::source::RecordRef;
 use std::sync::Arc;
 
-/// Up to where an image was read (`MetadataProvenance`).
+/// How far into the log an image was read (`MetadataProvenance`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct Provenance {
     /// The last offset in it, -1 for an empty image.
@@ -78,7 +78,7 @@ pub struct Provenance {
 }
 
 impl Provenance {
-    /// That of an image in which nothing is.
+    /// The provenance of an empty image.
     pub const EMPTY: Self = Self { offset: Offset(-1), epoch: Epoch(-1), time: Timestamp(-1) };
 }
 
@@ -101,7 +101,7 @@ pub struct Image {
 }
 
 impl Image {
-    /// An image with nothing in it, over a log.
+    /// Creates an empty image backed by `log`.
     pub fn empty(log: Arc<Log>) -> Self {
         Self {
             log,
@@ -120,17 +120,17 @@ impl Image {
         }
     }
 
-    /// The log that its handles lead into.
+    /// The log that the image's handles point into.
     pub fn log(&self) -> &Arc<Log> {
         &self.log
     }
 
-    /// The records that its handles lead to.
+    /// Resolves the image's handles to records.
     pub fn records(&self) -> Records<'_> {
         Records::new(&self.log)
     }
 
-    /// Up to where it was read.
+    /// How far into the log the image was read.
     pub fn provenance(&self) -> Provenance {
         self.provenance
     }
@@ -155,12 +155,11 @@ impl Image {
         &self.configs
     }
 
-    /// Client quotas.
     pub fn quotas(&self) -> &Quotas {
         &self.quotas
     }
 
-    /// The next producer id to be given out, and the record that says so; none when none ever was.
+    /// The next producer id to allocate and the record that set it; `None` if none was ever allocated.
     pub fn producer_ids(&self) -> Option<(i64, RecordRef)> {
         self.producer_ids
     }
@@ -170,7 +169,7 @@ impl Image {
         &self.acls
     }
 
-    /// SCRAM credentials by the code of the mechanism and the user.
+    /// SCRAM credentials by mechanism code and user.
     pub fn scram(&self) -> &RecordMap<(i8, Arc<str>)> {
         &self.scram
     }
@@ -180,7 +179,7 @@ impl Image {
         &self.tokens
     }
 
-    /// Where the voters are: as records tell it, and where these are missing the node's own `quorum-state`.
+    /// Whether the quorum is static or dynamic. Falls back to the node's `quorum-state` if records are missing.
     pub fn quorum_kind(&self) -> QuorumKind {
         match (self.quorum.kraft_version(), self.quorum.voters()) {
             (Some((0, _)), None) => return QuorumKind::Static,
@@ -199,7 +198,7 @@ impl Image {
         }
     }
 
-    /// The kraft.version: 0 where no record sets it; none where that record may be among those that are missing.
+    /// The kraft.version level: 0 if no record sets it, `None` if that record may be missing.
     pub fn kraft_level(&self) -> Option<i16> {
         let recorded = self.quorum.kraft_version().map(|(level, _)| level);
         recorded.or((self.quorum_kind() == QuorumKind::Static).then_some(0))
@@ -216,13 +215,13 @@ impl Image {
         self.migration
     }
 
-    /// Whether nothing was set yet. Registered controllers and what the quorum says of itself do not count.
+    /// Whether nothing has been set yet, ignoring controller registrations and quorum state.
     // Kafka: MetadataImage.isEmpty.
     pub fn is_empty(&self) -> bool {
         self.one_of_each().next().is_none()
     }
 
-    /// The record of one object of each kind that Kafka's image has, controllers apart.
+    /// Returns one sample record for each kind of object in Kafka's image, except controllers.
     fn one_of_each(&self) -> impl Iterator<Item = RecordRef> {
         let of_each = [
             self.features.metadata_version().map(|(_, at)| at),
@@ -244,13 +243,14 @@ impl Image {
         PartitionView::read(partition, self.records())
     }
 
-    /// Whether a broker is in a list of a partition. For millions of them this is faster than reading the lists.
+    /// Whether a broker is in one of a partition's lists. Over millions of partitions, this is faster than reading the
+    /// lists.
     #[inline]
     pub fn has_broker(&self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
         lists::has(partition, list, broker, self.records())
     }
 
-    /// A broker with what its records say; none when the file no longer holds them.
+    /// Decodes a broker's records. Returns `None` if the file no longer contains them.
     pub fn broker<'a>(&'a self, broker: &'a Broker) -> Option<BrokerView<'a>> {
         self.cluster.view(broker, self.records())
     }

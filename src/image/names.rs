@@ -1,5 +1,4 @@
-//! What nodes are called: Kafka's names under `/image`, and ours where Kafka's lead nowhere or to
-//! something else.
+//! Names of tree nodes: Kafka's names under `/image`, and our own where Kafka's are unusable or ambiguous.
 
 use super::{Entity, Resource};
 use crate::kafka::codes;
@@ -12,7 +11,7 @@ pub fn resource(resource: &Resource) -> String {
     if resource.name.is_empty() { kind.to_string() } else { format!("{kind}:{}", resource.name) }
 }
 
-/// Kafka's word for a quota entity type in node names; an unknown type is called as it is.
+/// Kafka's word for a quota entity type in node names; an unknown type is returned unchanged.
 fn entity_kind(kind: &str) -> &str {
     match kind {
         "client-id" => "clientId",
@@ -34,7 +33,7 @@ fn escaped(name: &str) -> Cow<'_, str> {
     out.into()
 }
 
-/// `clientId(x)_user(y)`, a default part as `user<default>`: no two entities share a name.
+/// Formats an entity as `clientId(x)_user(y)`, and a default part as `user<default>`, so that names are unique.
 pub fn entity(entity: &Entity) -> String {
     let mut out = String::new();
     for (kind, name) in entity.parts() {
@@ -48,8 +47,7 @@ pub fn entity(entity: &Entity) -> String {
     out
 }
 
-/// The name that Kafka gives an entity: default parts are skipped (`ClientQuotasImageNode`), so that it
-/// may be empty, or that of another entity.
+/// Kafka's name for an entity. It omits default parts (`ClientQuotasImageNode`), so it may be empty or ambiguous.
 pub fn kafka_entity(entity: &Entity) -> String {
     let mut out = String::new();
     for (kind, name) in entity.parts() {

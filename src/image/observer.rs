@@ -1,4 +1,4 @@
-//! What one pass over a log shows whoever listens: the one stream behind history, growth and following.
+//! The events of a pass over a log, which history, growth and follow mode all consume.
 
 use super::change::Change;
 use super::replay::Transaction;
@@ -7,24 +7,24 @@ use crate::log::Batch;
 use crate::problem::Problem;
 use crate::source::RecordRef;
 
-/// Listens to a pass over a log. Everything comes in the order of reading: the snapshot, then the
-/// segments. The records of a transaction take effect where it ends.
+/// Receives events in reading order: the snapshot, then the segments. A transaction's records take effect when it
+/// commits.
 pub trait Observer {
-    /// What it hears of: what nobody hears of is applied many at a time.
+    /// Which events the observer wants. Unobserved records are applied in bulk.
     fn hears(&self) -> Hears {
         Hears::All
     }
 
-    /// A batch begins. One that does not count for the state has no events for its records.
+    /// A batch begins. A batch that is excluded from the state produces no record events.
     fn batch(&mut self, batch: &Batch<'_>) {
         let _ = batch;
     }
 
-    /// A record was read, whether it takes effect or not. Only told to who hears everything.
+    /// A record was read, whether or not it takes effect. Only `Hears::All` guarantees a call for every record.
     fn record(&mut self) {}
 
-    /// Whether the records of a partition are to take effect. An image that lacks the others is small, and
-    /// what problems say of them means nothing. Those in a transaction do so in any case.
+    /// Whether to apply a partition's records. Skipping partitions keeps the image small, but makes problems about them
+    /// meaningless. Records in a transaction are never skipped.
     fn takes_partition(&self, topic: Uuid, number: i32) -> bool {
         let _ = (topic, number);
         true
@@ -35,7 +35,7 @@ pub trait Observer {
         let _ = (at, change);
     }
 
-    /// A record was refused, and why; when it is `applied`, it took effect with a remark.
+    /// A record caused a conflict. If `applied` is set, it took effect anyway.
     fn refused(&mut self, at: RecordRef, problem: &Problem, applied: bool) {
         let _ = (at, problem, applied);
     }
@@ -45,13 +45,13 @@ pub trait Observer {
         let _ = (at, problem);
     }
 
-    /// A transaction was aborted: these records of it never apply.
+    /// A transaction was aborted, so the `held` records are never applied.
     fn aborted(&mut self, transaction: &Transaction, held: &[RecordRef]) {
         let _ = (transaction, held);
     }
 }
 
-/// What an observer hears of.
+/// The events that an observer wants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hears {
     /// Everything, record by record.
@@ -61,7 +61,7 @@ pub enum Hears {
     Nothing,
 }
 
-/// Listens to nothing.
+/// Ignores all events.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NoObserver;
 
@@ -71,7 +71,7 @@ impl Observer for NoObserver {
     }
 }
 
-/// Listens to nothing, and has no changes applied many at a time: each is asked whether it is taken.
+/// Ignores all events, but disables bulk application so that each change can be filtered.
 pub(super) struct OneByOne;
 
 impl Observer for OneByOne {
@@ -80,7 +80,7 @@ impl Observer for OneByOne {
     }
 }
 
-/// Listens to changes alone.
+/// Forwards only changes to a callback.
 pub(super) struct Changes<'f>(pub(super) &'f mut dyn FnMut(RecordRef, &Change));
 
 impl Observer for Changes<'_> {

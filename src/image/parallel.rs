@@ -1,6 +1,6 @@
-//! Decodes what can be decoded without the image, on all cores, and hands it on in the order of the log. Nearly all
-//! records of a big snapshot are partitions, and nearly all of the work on one needs nothing but its bytes. Most of a
-//! busy log are changes of them.
+//! Decodes records on all cores, as far as possible without the image, and delivers them in log order. A large snapshot
+//! is nearly all partitions, and most of the work on a partition needs only its bytes. A busy log is mostly partition
+//! changes.
 
 use super::partition::Partition;
 use super::sums::PartitionSums;
@@ -13,20 +13,20 @@ use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::sync::mpsc;
 
-/// A step of reading, in the order of the log.
+/// One unit of input, delivered in log order.
 #[derive(Debug)]
 pub(super) enum Item<'a> {
     /// A batch begins.
     Batch(Batch<'a>),
-    /// Records that are to be applied and need no further look.
+    /// Records that are ready to apply without further checks.
     Run(Run),
     /// Any other record.
     Record(Record<'a>),
-    /// Bytes that are no record.
+    /// Bytes that are not a valid record.
     Fault(RecordFault),
 }
 
-/// Records in a row of one type and version, decoded and checked.
+/// Consecutive records of one type and version, decoded and checked.
 #[derive(Debug)]
 pub(super) struct Run {
     pub(super) version: i16,
@@ -39,20 +39,19 @@ pub(super) struct Run {
 
 #[derive(Debug)]
 pub(super) enum Alike {
-    /// PartitionRecords of one topic, by rising number, and how many of them are in which state.
+    /// PartitionRecords of one topic in ascending id order, with their counts by state.
     Partitions(Uuid, Vec<Partition>, PartitionSums),
     /// PartitionChangeRecords, each with its topic.
     Changes(Vec<(Uuid, RecordRef)>),
 }
 
-/// What one thread decodes at once: so many bytes of whole batches with what is made of them, or one batch. Less than two
-/// of them are read on the thread that asks.
+/// The target size of a unit of work in bytes, counting both input and decoded items. A piece consists of one or more
+/// whole batches. A single piece is read on the calling thread.
 const PIECE: u64 = 1 << 20;
-/// Pieces that a thread may be ahead.
+/// How many pieces a thread may decode ahead of the consumer.
 const AHEAD: usize = 2;
 
-/// Hands every item of some batches of a log to `take`, in their order. Changes of partitions are put together only when
-/// that is wanted.
+/// Passes every item in `batches` to `take`, in order. Groups partition changes into runs only if `changes` is set.
 pub(super) fn read<'a>(log: &'a Log, batches: Range<usize>, changes: bool, take: &mut impl FnMut(Item<'a>)) {
     match pieces(log, batches.clone(), PIECE).as_slice() {
         [] | [_] => walk(log, batches, changes, take),
@@ -63,7 +62,7 @@ pub(super) fn read<'a>(log: &'a Log, batches: Range<usize>, changes: bool, take:
 fn read_pieces<'a>(log: &'a Log, pieces: &[Range<usize>], changes: bool, take: &mut impl FnMut(Item<'a>)) {
     let threads = std::thread::available_parallelism().map_or(1, NonZeroUsize::get).min(pieces.len());
     std::thread::scope(|scope| {
-        // Each thread takes its turn: the first piece is that of the first one, and so on round and round.
+        // Pieces are assigned to threads round-robin.
         let begin = |first: usize| {
             let (send, receive) = mpsc::sync_channel(AHEAD);
             let own = pieces.iter().skip(first).step_by(threads).cloned();
@@ -76,7 +75,7 @@ fn read_pieces<'a>(log: &'a Log, pieces: &[Range<usize>], changes: bool, take: &
                     }
                 }
             };
-            // Where there is no thread to be had, nothing is received.
+            // If the spawn fails, the channel closes and the calling thread decodes these pieces.
             let _ = std::thread::Builder::new().name("decode".to_owned()).spawn_scoped(scope, work);
             receive
         };
@@ -90,13 +89,13 @@ fn read_pieces<'a>(log: &'a Log, pieces: &[Range<usize>], changes: bool, take: &
     });
 }
 
-/// Batches in pieces that have so many bytes at least, but for the last one.
+/// Splits batches into pieces of at least `least` bytes. The last piece may be smaller.
 fn pieces(log: &Log, batches: Range<usize>, least: u64) -> Vec<Range<usize>> {
     let mut pieces = Vec::new();
     let (mut start, mut size) = (batches.start, 0u64);
     for batch in batches.clone().filter_map(|index| log.batch(index)) {
         let header = batch.header();
-        // Decoded, a log of tiny batches takes many times its bytes.
+        // Tiny batches take many times their size once decoded.
         let items = u64::try_from(header.count).unwrap_or(0).min(header.length.into()).saturating_add(1);
         let decoded = items.saturating_mul(size_of::<Item<'_>>() as u64);
         size = size.saturating_add(header.length.into()).saturating_add(decoded);
@@ -112,7 +111,7 @@ fn pieces(log: &Log, batches: Range<usize>, least: u64) -> Vec<Range<usize>> {
     pieces
 }
 
-/// The same on this thread alone.
+/// Like `read`, but only on the calling thread.
 pub(super) fn walk<'a>(log: &'a Log, batches: Range<usize>, changes: bool, take: &mut impl FnMut(Item<'a>)) {
     for batch in batches.filter_map(|index| log.batch(index)) {
         if batch.in_checkpoint() || log.reaches(batch.header().base_offset) {
@@ -128,7 +127,7 @@ fn walk_batch<'a>(log: &'a Log, batch: Batch<'a>, changes: bool, take: &mut impl
         return;
     }
     let mut records = batch.records();
-    // Topics of one cluster are often of one size.
+    // Topics in a cluster often have the same number of partitions.
     let mut room = 0;
     loop {
         if let Some(run) = Run::read(&batch, &mut records, changes, &mut room) {
@@ -139,7 +138,7 @@ fn walk_batch<'a>(log: &'a Log, batch: Batch<'a>, changes: bool, take: &mut impl
             None => return,
             Some(Ok(record)) if !batch.in_checkpoint() && !log.reaches(record.offset()) => {}
             Some(Ok(record)) => take(Item::Record(record)),
-            // That the end of the batch is missing is known.
+            // The truncated batch has already been reported.
             Some(Err(_)) if batch.is_cut() => {}
             Some(Err(fault)) => take(Item::Fault(fault)),
         }
@@ -147,7 +146,7 @@ fn walk_batch<'a>(log: &'a Log, batch: Batch<'a>, changes: bool, take: &mut impl
 }
 
 impl Run {
-    /// Takes the next records as long as they belong together. `room`: how many partitions to expect.
+    /// Reads consecutive records for as long as they form a run. `room` is the expected number of partitions.
     fn read(batch: &Batch<'_>, records: &mut Records<'_>, changes: bool, room: &mut usize) -> Option<Self> {
         let (log, in_checkpoint) = (batch.log(), batch.in_checkpoint());
         let applies = |offset| in_checkpoint || (offset >= log.apply_from() && log.reaches(offset));

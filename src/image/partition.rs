@@ -1,7 +1,7 @@
-//! One partition: what `PartitionRegistration` does, held in 48 bytes.
+//! A partition: the equivalent of `PartitionRegistration` in 48 bytes.
 //!
-//! A partition keeps handles, not values: the record that created it, the record that last changed it,
-//! and, only where these two do not tell it, for each field the record that set that field.
+//! A partition stores handles instead of values: the record that created it and the one that last changed it. If those
+//! two are not enough, it also stores the record that set each field.
 
 use super::conflict::Conflict;
 use super::lists::{self, BrokerList, Named};
@@ -62,11 +62,11 @@ const REMOVING: u16 = 4;
 const PREFERRED: u16 = 8;
 const HAS_ELR: u16 = 16;
 const UNDER_REPLICATED: u16 = 32;
-/// Without [`FieldOrigins`]: the last record set the ISR, and not the one that created the partition.
+/// Without [`FieldOrigins`]: the ISR comes from the last record rather than the creating one.
 const LAST_SET_ISR: u16 = 64;
-/// The same of the leader.
+/// Likewise for the leader.
 const LAST_SET_LEADER: u16 = 128;
-/// Above these bits of the flags is the high half of [`Named`].
+/// The flag bits from this one up store the high part of [`Named`].
 const NAMED_FROM: u32 = 8;
 const _: () = assert!(NAMED_FROM + Named::BITS <= 2 * u16::BITS);
 
@@ -81,13 +81,13 @@ impl Partition {
         NodeId(self.leader)
     }
 
-    /// `leaderEpoch`: rises with every record that sets a leader, also the same one; from metadata.version 35 on
-    /// records give it, and it may rise alone and by more than one.
+    /// `leaderEpoch`: incremented by every record that sets a leader, even the same one. From metadata.version 35 on,
+    /// records carry it explicitly, so it can increase without a leader change and by more than one.
     pub fn leader_epoch(&self) -> Epoch {
         Epoch(self.leader_epoch)
     }
 
-    /// `partitionEpoch`: rises with every change record.
+    /// `partitionEpoch`: incremented by every change record.
     pub fn partition_epoch(&self) -> Epoch {
         Epoch(self.partition_epoch)
     }
@@ -112,22 +112,22 @@ impl Partition {
         self.flags & PREFERRED != 0
     }
 
-    /// Whether ELR or last known ELR hold anyone.
+    /// Whether the ELR or the last known ELR is non-empty.
     pub fn has_elr(&self) -> bool {
         self.flags & HAS_ELR != 0
     }
 
-    /// Whether the ISR is smaller than the replicas, those being added left out (`TopicCommand`).
+    /// Whether the ISR is smaller than the replica set, not counting replicas being added (`TopicCommand`).
     pub fn is_under_replicated(&self) -> bool {
         self.flags & UNDER_REPLICATED != 0
     }
 
-    /// How many replicas it has, up to 65535.
+    /// The number of replicas, capped at 65535.
     pub fn replica_count(&self) -> usize {
         usize::from(self.replicas)
     }
 
-    /// How many of them are in sync, up to 65535.
+    /// The number of in-sync replicas, capped at 65535.
     pub fn isr_count(&self) -> usize {
         usize::from(self.isr)
     }
@@ -142,13 +142,13 @@ impl Partition {
         self.last
     }
 
-    /// The record since which it has this leader, or none. One that only names the same again, for another epoch,
-    /// does not count.
+    /// The record that last changed or removed the leader. Records that repeat the same leader for a new epoch are
+    /// ignored.
     pub fn leader_record(&self) -> RecordRef {
         self.origins().leader
     }
 
-    /// The record that set the ISR it has.
+    /// The record that set the current ISR.
     pub fn isr_record(&self) -> RecordRef {
         self.origins().isr
     }
@@ -158,7 +158,7 @@ impl Partition {
         self.origins().directories
     }
 
-    /// What is kept of the ids in its lists.
+    /// The filter over the broker ids in its lists.
     #[inline]
     pub(super) fn named(&self) -> Named {
         Named(u32::from(self.named) | u32::from(self.flags >> NAMED_FROM) << u16::BITS)
@@ -178,7 +178,7 @@ impl Partition {
         }
     }
 
-    /// The partition that a PartitionRecord makes.
+    /// Builds a partition from a PartitionRecord.
     #[inline(always)]
     pub(super) fn of(at: RecordRef, record: &PartitionRecord<'_>) -> Result<Self, Conflict> {
         let state = record.leader_recovery_state.value();
@@ -228,7 +228,7 @@ impl Partition {
     /// Applies a change record.
     ///
     /// # Errors
-    /// When it does not fit; the partition is then as before.
+    /// When the change is invalid. The partition is then unchanged.
     // Kafka: PartitionRegistration.merge, field by field: null keeps, present (even empty) replaces.
     #[inline(always)]
     pub(super) fn merge(
@@ -286,7 +286,7 @@ impl Partition {
         Ok(())
     }
 
-    /// A list as a change leaves it; `from` becomes the change if that sets it.
+    /// Returns a list after the change. If the change sets the list, points `from` at the change.
     #[inline(always)]
     fn list_after<'a>(
         &self,
@@ -306,7 +306,7 @@ impl Partition {
         self.changed(at, from);
     }
 
-    /// Notes the record that changed it, and those that set its fields now.
+    /// Bumps the partition epoch, and stores the changing record and the new field origins.
     #[inline(always)]
     fn changed(&mut self, at: RecordRef, from: FieldOrigins) {
         self.partition_epoch = self.partition_epoch.wrapping_add(1);
@@ -316,7 +316,7 @@ impl Partition {
         for (set_by, flag) in [(from.isr, LAST_SET_ISR), (from.leader, LAST_SET_LEADER)] {
             self.flags |= if set_by == at { flag } else { 0 };
         }
-        // A list of its own is for those that were changed several times, or in more than their ISR and leader.
+        // Only partitions changed several times, or in more than ISR and leader, need the allocation.
         if self.origins() != from {
             self.fields = Some(Box::new(from));
         }
@@ -366,7 +366,7 @@ struct Shape {
 pub enum Directories<'a> {
     /// No record named any: every replica counts as MIGRATING.
     Migrating(usize),
-    /// As a record names them.
+    /// The directories listed in a record.
     Named(Array<'a, Uuid>),
 }
 
@@ -416,7 +416,7 @@ impl<'a> PartitionView<'a> {
     }
 
     pub(super) fn read(partition: &'a Partition, records: Records<'a>) -> Self {
-        // Most were never changed: one record has it all.
+        // Most partitions never change, so one record has all the fields.
         if partition.last == partition.base
             && let Some((_, record)) = record::read_partition(records.value(partition.base).unwrap_or_default())
         {
@@ -454,8 +454,8 @@ fn directories_at(at: RecordRef, records: Records<'_>) -> Option<Array<'_, Uuid>
     }
 }
 
-// Kafka: PartitionRegistration and DirectoryId.createDirectoriesFrom take no list, an empty one and one
-// of MIGRATING ids only as the same: MIGRATING for as many replicas as there are.
+// Kafka: PartitionRegistration and DirectoryId.createDirectoriesFrom treat a missing list, an empty list and an
+// all-MIGRATING list alike: every replica is MIGRATING.
 #[inline(always)]
 fn directories(named: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<'_> {
     match named {

@@ -1,7 +1,7 @@
-//! What control records say of the Raft quorum: kraft.version, voters, leaders by epoch.
+//! The Raft quorum according to control records: kraft.version, voters, leaders by epoch.
 //!
-//! Follows `KRaftControlRecordStateMachine` and `VoterSetHistory`: the last record counts, reading the
-//! snapshot and then the log to its end, whether committed or not.
+//! Follows `KRaftControlRecordStateMachine` and `VoterSetHistory`: the last record wins, reading the snapshot and then
+//! the log to its end, whether committed or not.
 
 use super::change::Change;
 use crate::ids::{Epoch, NodeId, Uuid};
@@ -31,7 +31,7 @@ pub struct Endpoint {
     pub port: u16,
 }
 
-/// A set of voters as one record gives it: always the whole set.
+/// The complete voter set from one record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VoterSet {
     /// The VotersRecord.
@@ -41,8 +41,8 @@ pub struct VoterSet {
 }
 
 impl VoterSet {
-    /// How many voters and endpoints are kept of all sets together. A real quorum has a dozen, and a log as many
-    /// sets as it has changes of it; a record of a compressed batch may name millions.
+    /// The limit on voters plus endpoints kept across all sets. A real quorum has about a dozen, with one set per
+    /// quorum change, but a record in a compressed batch can list millions.
     const KEPT: usize = 200_000;
 
     fn parts(&self) -> usize {
@@ -51,32 +51,31 @@ impl VoterSet {
     }
 }
 
-/// That an epoch began.
+/// The start of a leader epoch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EpochLeader {
     pub epoch: Epoch,
-    /// Who leads it.
     pub leader: NodeId,
     /// Voter ids as the leader knew them: for a static quorum the only trace of it in the log.
     pub voters: Vec<NodeId>,
-    /// Those who voted for it.
+    /// The voters that granted their vote.
     pub granting: Vec<NodeId>,
     /// The LeaderChangeMessage.
     pub record: RecordRef,
 }
 
-/// Where the voters are.
+/// Where the voter set is defined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum QuorumKind {
     /// In `controller.quorum.voters` of each node: kraft.version 0.
     Static,
     /// In the log: kraft.version 1 and later.
     Dynamic,
-    /// The records that would tell it are missing, or cannot be read.
+    /// The relevant records are missing or unreadable.
     Unknown,
 }
 
-/// The quorum as control records tell it.
+/// The quorum according to control records.
 #[derive(Clone, Debug, Default)]
 pub struct Quorum {
     kraft_version: Option<(i16, RecordRef)>,
@@ -87,18 +86,18 @@ pub struct Quorum {
 }
 
 impl Quorum {
-    /// kraft.version: 1 when voters are in the log (dynamic quorum), 0 when they are in each node's
-    /// configuration; none when no record says, which means 0.
+    /// kraft.version: 1 when voters are in the log (dynamic quorum), 0 when they are in each node's configuration;
+    /// `None` if no record sets it, which means 0.
     pub fn kraft_version(&self) -> Option<(i16, RecordRef)> {
         self.kraft_version
     }
 
-    /// The voters that count; none in a static quorum.
+    /// The current voters; `None` in a static quorum.
     pub fn voters(&self) -> Option<&Arc<VoterSet>> {
         self.voters.last()
     }
 
-    /// The ids of the voters: those of the log, and in a static quorum those that the last leader knew.
+    /// The current voter ids. In a static quorum, they come from the last leader change.
     pub fn voter_ids(&self) -> Vec<NodeId> {
         match (self.voters(), self.leaders.last()) {
             (Some(set), _) => set.voters.iter().map(|voter| voter.id).collect(),
@@ -107,7 +106,7 @@ impl Quorum {
         }
     }
 
-    /// The sets of voters met, the one that counts last. Of a history that is too long the beginning is missing.
+    /// All voter sets seen, ending with the current one. The oldest are dropped if the history grows too long.
     pub fn voter_history(&self) -> &[Arc<VoterSet>] {
         &self.voters
     }
@@ -163,7 +162,7 @@ impl Quorum {
         Change::Voters { before, after }
     }
 
-    /// Leaves out the first half of the history.
+    /// Drops the older half of the history.
     fn forget(&mut self) {
         let half = self.voters.len().div_ceil(2);
         for set in self.voters.drain(..half) {

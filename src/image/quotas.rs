@@ -6,16 +6,16 @@ use crate::source::RecordRef;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Whom a quota is for: entity type and name, by type; a null name is the default of the type.
-// There may be a hundred thousand, most with one part, for which a map would take eleven times the room.
+/// The entity that a quota applies to: (type, name) pairs sorted by type. A null name is the type's default.
+// There may be 100,000 entities, most with one part. A map would use eleven times the memory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Entity(Box<[Part]>);
 
 type Part = (Arc<str>, Option<Arc<str>>);
 
 impl Entity {
-    /// That of a record.
-    // Kafka: of two parts of one type the last one counts (ClientQuotasDelta.replay).
+    /// Extracts the entity from a record.
+    // Kafka: if two parts have the same type, the last one wins (ClientQuotasDelta.replay).
     pub fn of(record: &ClientQuotaRecord<'_>) -> Self {
         let parts = record.entity.iter().map(|part| {
             let name = part.entity_name.map(|name| Arc::from(&*name.to_str()));
@@ -36,12 +36,11 @@ impl Entity {
         Self(named.cloned().collect())
     }
 
-    /// Whether it has no part at all.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// The name of one part: outer none when the part is absent, inner none for the default.
+    /// The name of one part: `None` if the part is absent, `Some(None)` for the default.
     pub fn part(&self, kind: &str) -> Option<Option<&str>> {
         self.parts().find_map(|(of, name)| (of == kind).then_some(name))
     }
@@ -50,7 +49,7 @@ impl Entity {
 /// A quota's value and where it comes from.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Quota {
-    /// Bytes a second, requests percent or changes a second, as the key says.
+    /// Bytes per second, a request percentage or changes per second, depending on the key.
     pub value: f64,
     /// The ClientQuotaRecord.
     pub record: RecordRef,
@@ -70,7 +69,6 @@ impl Quotas {
         self.by_entity.iter()
     }
 
-    /// The quotas of one entity.
     pub fn get(&self, entity: &Entity) -> Option<&Arc<EntityQuotas>> {
         self.by_entity.get(entity)
     }
@@ -80,7 +78,6 @@ impl Quotas {
         self.by_entity.len()
     }
 
-    /// Whether there is none.
     pub fn is_empty(&self) -> bool {
         self.by_entity.is_empty()
     }

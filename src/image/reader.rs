@@ -1,4 +1,4 @@
-//! The one pass over a log: counts, applies, and records what was found.
+//! The single pass over a log: counts records, applies them and collects problems.
 
 use super::conflict::{Conflict, place};
 use super::observer::{Hears, Observer};
@@ -23,7 +23,7 @@ use crate::source::RecordRef;
 use crate::text::{Quoted, counted};
 use std::collections::BTreeSet;
 
-/// Takes the items of a log in order, and keeps what is learnt on the way.
+/// Consumes a log's items in order and accumulates the results.
 pub(super) struct Reader<'a, O> {
     log: &'a Log,
     batch: Option<Batch<'a>>,
@@ -31,28 +31,28 @@ pub(super) struct Reader<'a, O> {
     pub(super) observer: O,
 }
 
-/// What is learnt on the way.
+/// The results accumulated during a pass.
 #[derive(Clone, Debug)]
 pub(super) struct Learnt {
-    /// Those of reading records; the log has those on its bytes.
+    /// Problems with records. Byte-level problems are stored in the log.
     pub(super) problems: Problems,
     pub(super) checkpoint: Tally,
     pub(super) tally: Tally,
     pub(super) unapplied: Unapplied,
-    /// The first offset of the files, when what was before it is missing.
+    /// The first offset in the files, if earlier records are missing.
     begins_at: Option<Offset>,
     /// The level of metadata.version last read, in a transaction or not.
     level: Option<i16>,
     /// Whether a record that may set that level was not understood.
     level_unread: bool,
-    /// Types and versions reported as ahead of a level, and the level.
+    /// The (type, version, level) combinations already reported as too new for the level.
     ahead: BTreeSet<(i16, i16, i16)>,
-    /// Whether a record that can be read takes effect.
+    /// Decides whether a decoded record is applied.
     pub(super) takes: fn(&Reading<'_>) -> bool,
 }
 
 impl Learnt {
-    /// What is known before the first record.
+    /// The initial value, before the first record.
     pub(super) fn nothing(log: &Log, takes: fn(&Reading<'_>) -> bool) -> Self {
         Self {
             problems: Problems::default(),
@@ -69,14 +69,14 @@ impl Learnt {
 }
 
 impl<'a, O: Observer> Reader<'a, O> {
-    /// Takes a record that cannot apply, or applies with a warning.
+    /// Reports a record that cannot be applied, or is applied with a warning.
     pub(super) fn conflict(&mut self, conflict: Conflict) {
         let explained = self.learnt.begins_at.filter(|_| conflict.may_lack_history());
         let (at, applied) = (conflict.record(), conflict.is_applied());
         let mut problem = conflict.problem(self.log);
         if let Some(start) = explained {
             if self.log.folder().is_none() {
-                // A node has the files that are missing here.
+                // The node itself has the files that are missing here.
                 (problem.kafka, problem.rest_loads) = (None, None);
             }
             problem.severity = problem.severity.min(Severity::Warning);
@@ -86,7 +86,7 @@ impl<'a, O: Observer> Reader<'a, O> {
         self.learnt.problems.push(problem);
     }
 
-    /// A reader that goes on with what was learnt.
+    /// Creates a reader that resumes from `learnt`.
     pub(super) fn new(log: &'a Log, learnt: Learnt, observer: O) -> Self {
         Self { log, batch: None, learnt, observer }
     }
@@ -95,7 +95,7 @@ impl<'a, O: Observer> Reader<'a, O> {
         if batch.in_checkpoint() { &mut self.learnt.checkpoint } else { &mut self.learnt.tally }
     }
 
-    /// Counts a record of a type, or of an unreadable type.
+    /// Counts a record. `kind` is `None` if its type is unreadable.
     fn count(&mut self, batch: &Batch<'_>, control: bool, kind: Option<i16>, bytes: u64) {
         self.observer.record();
         match kind {
@@ -122,14 +122,14 @@ impl<'a, O: Observer> Reader<'a, O> {
                 self.control(&batch, &record, replay);
             }
             Item::Record(record) => self.data(&batch, &record, replay),
-            // The log has a problem that says why.
+            // The log has already reported the cause.
             Item::Fault(fault) if fault.what == RecordProblem::NotInflated => {}
             Item::Fault(fault) => self.found(batch.fault(&fault), replay),
             Item::Batch(_) => {}
         }
     }
 
-    /// Takes a problem in, behind those of the records before it.
+    /// Adds a problem, after those of all earlier records.
     fn found(&mut self, problem: Problem, replay: &mut Replay) {
         replay.catch_up(self);
         self.learnt.problems.push(problem);
@@ -177,11 +177,11 @@ impl<'a, O: Observer> Reader<'a, O> {
         match read {
             Ok(control) => {
                 let old = !in_checkpoint && record.offset() < self.log.apply_from();
-                // Older voters than the snapshot's are history; leaders of all epochs are wanted.
+                // Skip voter sets older than the snapshot, but keep the leaders of all epochs.
                 if !old || matches!(control, record::ControlRecord::LeaderChange(_)) {
                     replay.control(record.reference(), batch.header().epoch, &control, self);
                 }
-                // Kafka: RecordsIterator throws at what Raft does not write.
+                // Kafka: RecordsIterator throws on control types that Raft does not write.
                 let why = match control {
                     record::ControlRecord::Unknown { .. } => "which no release writes",
                     record::ControlRecord::Abort { .. } | record::ControlRecord::Commit { .. } => {
@@ -239,7 +239,7 @@ impl<'a, O: Observer> Reader<'a, O> {
                     _ => true,
                 };
                 if !is_taken || !(self.learnt.takes)(reading) {
-                    // Left out, as whoever asked wants it.
+                    // Filtered out by the caller.
                 } else if in_checkpoint {
                     replay.checkpoint_record(at, &reading.record, self);
                 } else {
@@ -311,7 +311,7 @@ impl<'a, O: Observer> Reader<'a, O> {
     }
 
     pub(super) fn closing_problems(&mut self, image: &Image, transactions: &[Transaction]) {
-        // At an earlier moment a transaction that is open is nothing odd.
+        // An open transaction is normal if reading stopped before the end of the log.
         let open = transactions.last().filter(|t| t.end == TransactionEnd::Open);
         if let Some(open) = open.filter(|_| !self.log.goes_on()) {
             let name = Quoted(open.name.as_deref().unwrap_or("without a name"));
@@ -330,7 +330,7 @@ impl<'a, O: Observer> Reader<'a, O> {
             });
         }
         let known = self.learnt.begins_at.is_none() && !self.learnt.level_unread;
-        // Kafka: to an image without anything a new leader writes what format left, whatever the log holds.
+        // Kafka: if the image is empty, a new leader writes the bootstrap records, whatever the log contains.
         let begun = !image.is_empty() || (open.is_some() && !self.log.goes_on());
         if image.features().metadata_version().is_none() && known && begun {
             let used = self.log.checkpoint().map(|file| file.path());
@@ -376,13 +376,14 @@ impl<'a, O: Observer> Reader<'a, O> {
     }
 }
 
-/// Whether a record that sets the level may be among what damage took. A gap in the log Kafka has, too.
+/// Whether damage may hide a record that sets the level. Missing offsets do not count, because Kafka lacks those
+/// records too.
 fn may_hide_level(log: &Log) -> bool {
     let mut all = log.problems().kept().iter();
     all.any(|problem| problem.code != Code::OffsetGap && log.hides_records(problem))
 }
 
-/// The first offset of the files, when what was before it is missing.
+/// The first offset in the files, if earlier records are missing.
 fn begins_at(log: &Log) -> Option<Offset> {
     let missing = |f: &&Problem| matches!(f.code, Code::HistoryMissing | Code::StateBeforeUnknown);
     log.problems().kept().iter().find(missing)?.place.offset
@@ -390,7 +391,7 @@ fn begins_at(log: &Log) -> Option<Offset> {
 
 /// The loss of one record.
 fn one(record: &Record<'_>, in_checkpoint: bool) -> Lost {
-    // Offsets inside a snapshot are none of the log.
+    // Offsets inside a snapshot are not log offsets.
     let offset = record.offset();
     Lost {
         records: Some(1),
@@ -407,7 +408,7 @@ pub(super) fn type_name(api_key: i16) -> &'static str {
     Schemas::builtin().metadata(api_key).map_or("record", |schema| schema.name())
 }
 
-/// What tagged fields that no schema knows are as a problem; `name`: that of the record's type.
+/// Builds the problem for unknown tagged fields. `name` is the record type's name.
 pub fn unknown_tags_problem(place: Place, name: &str, tags: u32) -> Problem {
     let tags = counted(tags, "tagged field", "tagged fields");
     let words = format!("{name} with {tags} that no known release writes");
@@ -419,7 +420,7 @@ pub fn unknown_tags_problem(place: Place, name: &str, tags: u32) -> Problem {
 pub(crate) const STOPS_ALL: &str =
     "no node starts with this record in its log, and a running node stops when it fetches it";
 
-/// What a record that cannot be read is as a problem.
+/// Builds the problem for a record that cannot be decoded.
 pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
     let mut kafka = Some(STOPS_ALL);
     let body = |malformed: &Malformed| format!("{malformed}, at byte {} of its value", malformed.at);
@@ -431,7 +432,7 @@ pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
         )
         .values("frame version 1", "frame version 0"),
         Unread::Frame(FrameFault::Malformed(_, Malformed { at: 0, what: Fault::Short { left: 0, .. } })) => {
-            // Kafka: RecordsIterator throws before anybody looks at the value.
+            // Kafka: RecordsIterator throws before the value is decoded.
             kafka = Some("its Raft reader stops at this record");
             Problem::new(Code::BadFrame, place, "a record without a value")
         }
@@ -476,7 +477,7 @@ pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
                 format!("{} of version {}: {}", type_name(frame.api_key), frame.version, body(malformed)),
             );
             match malformed.what {
-                // Kafka: the generated readers pass over the size of a tag that they know.
+                // Kafka: the generated readers ignore the size of a known tag and read the value by its type.
                 Fault::TagSize { size, used, .. } => {
                     kafka = None;
                     problem
@@ -507,7 +508,7 @@ pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
     problem
 }
 
-/// AccessControlRecord reads by the schema of 3.3 and 3.4, where it had no effect.
+/// AccessControlRecord is decoded with the schema of 3.3 and 3.4, where it had no effect.
 fn withdrawn_problem(place: Place) -> Problem {
     let was = retired_records::withdrawn(6).unwrap_or_default();
     let mut problem = Problem::new(Code::UnknownRecordType, place, format!("record of type 6 version 0: {was}"))
@@ -516,7 +517,7 @@ fn withdrawn_problem(place: Place) -> Problem {
     problem
 }
 
-/// Whether records of a type have lists of structs in them.
+/// Whether a record type has an untagged list of structs.
 fn has_parts(api_key: i16) -> bool {
     let is_part = |field: &Field| {
         matches!(&field.kind, Type::Array(of) if matches!(**of, Type::Struct(_))) && field.tagged.is_empty()

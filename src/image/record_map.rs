@@ -1,11 +1,11 @@
-//! Objects of which one record says all: ACLs, SCRAM credentials, delegation tokens.
+//! Objects defined by a single record: ACLs, SCRAM credentials, delegation tokens.
 
 use super::change::Change;
 use crate::source::RecordRef;
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
 
-/// Objects by what tells them apart, each with the record that set it.
+/// Maps each object's key to the record that set it.
 #[derive(Clone, Debug, Default)]
 pub struct RecordMap<K>(BTreeMap<K, RecordRef>);
 
@@ -34,7 +34,7 @@ impl<K: Ord> RecordMap<K> {
         Change::Record { before, after: Some(at) }
     }
 
-    /// None when there is no such object.
+    /// Returns `None` if there is no such object.
     pub(super) fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<Change>
     where
         K: Borrow<Q>,

@@ -1,4 +1,4 @@
-//! Reads the records that the image's handles lead to.
+//! Resolves the image's handles to records.
 
 use super::lists::{self, BrokerList};
 use super::{Broker, BrokerView, Partition, PartitionView, Topic};
@@ -9,8 +9,8 @@ use crate::record::{self, Frame, MetadataRecord, RegisterBrokerRecord, RegisterC
 use crate::source::RecordRef;
 use std::borrow::Cow;
 
-/// The records behind handles. Every handle of an image leads to a record that decoded when it was
-/// applied; one that does not any more (a mapped file overwritten meanwhile) reads as nothing.
+/// Resolves record handles. Every handle in an image points to a record that decoded when it was applied. If it no
+/// longer decodes (a mapped file was overwritten), lookups return `None`.
 #[derive(Clone, Copy, Debug)]
 pub struct Records<'a>(&'a Log);
 
@@ -19,7 +19,6 @@ impl<'a> Records<'a> {
         Self(log)
     }
 
-    /// The records of a log.
     pub fn of(log: &'a Log) -> Self {
         Self(log)
     }
@@ -29,13 +28,13 @@ impl<'a> Records<'a> {
         self.0.record(at)
     }
 
-    /// The meaning of the record at a handle.
+    /// Decodes the record at a handle.
     pub fn read(self, at: RecordRef) -> Option<MetadataRecord<'a>> {
         let value = self.value(at)?;
         record::read(value).ok().map(|reading| reading.record)
     }
 
-    /// The value of the record at a handle, or what substitutes for it.
+    /// The value of the record at a handle, or its re-encoded stand-in.
     #[inline]
     pub(super) fn value(self, at: RecordRef) -> Option<&'a [u8]> {
         match self.0.stand_in(at) {
@@ -44,12 +43,12 @@ impl<'a> Records<'a> {
         }
     }
 
-    /// Brings the records of a topic's first partitions into the cache, for whoever is about to read them all.
+    /// Prefetches the records of a topic's first partitions, for callers about to read them all.
     pub fn prefetch_partitions(self, topic: &Topic) {
         self.prefetch(topic.partitions().iter().take(64).map(Partition::created));
     }
 
-    /// Brings records into the cache. In a loop as short as this the processor waits for many of them at once.
+    /// Loads records into the CPU cache. The loop is short enough for many cache misses to overlap.
     pub(super) fn prefetch(self, all: impl Iterator<Item = RecordRef>) {
         let (mut buffer, mut bytes, mut sum) = (None, &[][..], 0);
         for at in all {
@@ -79,7 +78,7 @@ impl<'a> Records<'a> {
         }
     }
 
-    /// The cluster mirror that the record at a handle puts a topic into, and what the topic is to do there.
+    /// The mirror name and desired state in the record at a handle.
     pub fn mirror(self, at: RecordRef) -> Option<(Cow<'a, str>, MirrorState)> {
         match self.read(at)? {
             MetadataRecord::MirrorTopicStateChange(record) => {
@@ -89,7 +88,7 @@ impl<'a> Records<'a> {
         }
     }
 
-    /// The lowest level of metadata.version that writes records of its type; none when every level does.
+    /// The lowest metadata.version that writes this record's type; `None` if every level does.
     pub fn first_level(self, at: RecordRef) -> Option<&'static Level> {
         if self.0.batch_of(at)?.header().is_control() {
             return None;
@@ -97,9 +96,8 @@ impl<'a> Records<'a> {
         levels::first_to_write(Frame::parse(self.value(at)?).ok()?.api_key, 0)
     }
 
-    /// Whether a CRC vouches for the record at a handle. One that none vouches for is only there when it
-    /// was asked for; then a name in it may be another than was written, and no value of it is safe to
-    /// show.
+    /// Whether the record's batch has a valid CRC. Other records are only applied on request. Their names may be
+    /// corrupt, so none of their values is safe to show.
     pub fn has_valid_crc(self, at: RecordRef) -> bool {
         self.0.trust() != Trust::Untrusted || self.0.batch_of(at).is_some_and(|batch| batch.is_crc_right())
     }
@@ -109,13 +107,14 @@ impl<'a> Records<'a> {
         PartitionView::read(partition, self)
     }
 
-    /// Whether a broker is in a list of a partition. For millions of them this is faster than reading the lists.
+    /// Whether a broker is in one of a partition's lists. Over millions of partitions, this is faster than reading the
+    /// lists.
     #[inline]
     pub fn has_broker(self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
         lists::has(partition, list, broker, self)
     }
 
-    /// A broker with what its records say; none when the file no longer holds them.
+    /// Decodes a broker's records. Returns `None` if the file no longer contains them.
     pub fn registered(self, broker: &'a Broker) -> Option<BrokerView<'a>> {
         BrokerView::read(broker, self)
     }

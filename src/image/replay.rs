@@ -1,7 +1,7 @@
 //! Replays records in order, holding back those of metadata transactions (KIP-868) until they end.
 //!
-//! Follows the controller (`OffsetControlManager`): what is aborted never applies. The image loaders of
-//! brokers (`MetadataBatchLoader`) differ in one case, which is reported.
+//! Follows the controller (`OffsetControlManager`): aborted records are never applied. The image loaders of brokers
+//! (`MetadataBatchLoader`) differ in one case, which is reported.
 
 use super::conflict::Conflict;
 use super::observer::Observer;
@@ -18,11 +18,11 @@ use crate::record::{ControlRecord, MetadataRecord};
 use crate::source::RecordRef;
 use std::sync::Arc;
 
-/// Takes records one by one and keeps the image that they make.
+/// Builds an image from records, one at a time.
 #[derive(Clone, Debug)]
 pub struct Replay {
     image: Image,
-    /// Changes of partitions that are still to be applied. None waits when nothing is being read.
+    /// Deferred partition changes. Always empty between reads.
     waiting: Vec<Waiting>,
     open: Option<Open>,
     closed: Vec<Transaction>,
@@ -39,11 +39,11 @@ struct Open {
 /// A metadata transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transaction {
-    /// Its name, as its BeginTransactionRecord gives it.
+    /// The name from the BeginTransactionRecord.
     pub name: Option<String>,
     /// The BeginTransactionRecord.
     pub begin: RecordRef,
-    /// How many records are in it, its begin and end not counted.
+    /// The number of records, excluding the begin and end records.
     pub records: usize,
     pub end: TransactionEnd,
 }
@@ -56,7 +56,7 @@ pub enum TransactionEnd {
     Aborted {
         /// The AbortTransactionRecord.
         record: RecordRef,
-        /// Why, in the words of the controller that aborted it.
+        /// The reason given by the controller.
         reason: Option<String>,
     },
     /// It has no end in the log: its records are pending.
@@ -64,17 +64,17 @@ pub enum TransactionEnd {
 }
 
 impl Replay {
-    /// A replay onto an image.
+    /// Starts a replay on top of `image`.
     pub fn new(image: Image) -> Self {
         Self { image, waiting: Vec::new(), open: None, closed: Vec::new(), aborted_in_batch: None }
     }
 
-    /// Has the image continue with a log that has all of its own, in the same places.
+    /// Switches the image to a log that contains all of the current one at the same positions.
     pub(super) fn go_on(&mut self, log: Arc<Log>) {
         self.image.log = log;
     }
 
-    /// The image so far: what pending records would change is not in it.
+    /// The image so far, excluding pending records.
     pub fn image(&self) -> &Image {
         &self.image
     }
@@ -88,7 +88,6 @@ impl Replay {
         (self.image, self.closed)
     }
 
-    /// Whether a transaction is open.
     pub fn in_transaction(&self) -> bool {
         self.open.is_some()
     }
@@ -98,19 +97,19 @@ impl Replay {
         self.open.as_ref().map_or(&[], |open| &open.held)
     }
 
-    /// Says that a new batch begins.
+    /// Signals the start of a batch.
     pub fn begin_batch(&mut self) {
         self.aborted_in_batch = None;
     }
 
-    /// Says up to where the image now goes, unless a transaction is open.
+    /// Updates the image's provenance, unless a transaction is open.
     pub fn reached(&mut self, provenance: Provenance) {
         if self.open.is_none() {
             self.image.provenance = provenance;
         }
     }
 
-    /// Takes one metadata record of the log.
+    /// Processes one metadata record of the log.
     pub(super) fn record(
         &mut self,
         at: RecordRef,
@@ -171,9 +170,9 @@ impl Replay {
         }
     }
 
-    /// Takes changes of partitions, which may wait for others of the same topics until [`Self::catch_up`].
+    /// Queues partition changes so that [`Self::catch_up`] can apply them grouped by topic.
     pub(super) fn changes(&mut self, changes: Vec<(Uuid, RecordRef)>, reader: &mut Reader<'_, impl Observer>) {
-        /// Of 16 bytes each.
+        /// The queue limit, in entries of 16 bytes.
         const MOST: usize = 1 << 20;
         if let Some((_, first)) = changes.first()
             && let Some(aborted) = self.aborted_in_batch.take()
@@ -191,8 +190,8 @@ impl Replay {
         }
     }
 
-    /// Applies the changes that wait. Whoever looks at topics or finds a problem does this first, so that nobody can tell
-    /// that they waited.
+    /// Applies the deferred changes. Call this before accessing topics or reporting a problem, so that the deferral is
+    /// not observable.
     pub(super) fn catch_up(&mut self, reader: &mut Reader<'_, impl Observer>) {
         if self.waiting.is_empty() {
             return;
@@ -202,7 +201,7 @@ impl Replay {
         conflicts.into_iter().for_each(|conflict| reader.conflict(conflict));
     }
 
-    /// Takes the partitions of a topic that has none yet, all at once; gives back those that are to be taken one by one.
+    /// Adds partitions in bulk to a topic that has none yet. Returns those that must be applied one by one.
     pub(super) fn new_partitions(
         &mut self,
         topic: Uuid,
@@ -217,7 +216,7 @@ impl Replay {
         }
     }
 
-    /// Takes one partition, decoded and checked: of a snapshot, where no transaction can be, or of the log.
+    /// Processes one decoded and validated partition, from the log or from a snapshot (which has no transactions).
     pub(super) fn partition(
         &mut self,
         in_checkpoint: bool,
@@ -241,7 +240,7 @@ impl Replay {
         }
     }
 
-    /// Takes one metadata record of a snapshot, where no transaction can be.
+    /// Processes one metadata record of a snapshot, where transactions are not allowed.
     pub(super) fn checkpoint_record(
         &mut self,
         at: RecordRef,
@@ -260,7 +259,7 @@ impl Replay {
         }
     }
 
-    /// Takes one control record. They take effect at once, also inside a transaction.
+    /// Processes one control record. They take effect at once, also inside a transaction.
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
     pub(super) fn control(
         &mut self,
@@ -305,7 +304,7 @@ impl Replay {
 
     fn apply(&mut self, at: RecordRef, record: &MetadataRecord<'_>, reader: &mut Reader<'_, impl Observer>) {
         use MetadataRecord as R;
-        // What a controller writes among changes of partitions, and has nothing to do with topics.
+        // Controllers interleave these records with partition changes, but they do not touch topics.
         let is_apart = matches!(
             record,
             R::NoOp(_)

@@ -1,11 +1,10 @@
-//! Records of releases before those that are read here: what they were, for problems. They are named and
-//! never applied.
+//! Describes records from older, unsupported releases for use in problems. They are never applied.
 
 use crate::bytes::Cursor;
 use crate::record::{FeatureLevelRecord, Frame, Text};
 use crate::text::Quoted;
 
-/// What a type was that no release from 3.5 on knows.
+/// Describes a record type that 3.5 and later do not know.
 pub(super) fn withdrawn(api_key: i16) -> Option<&'static str> {
     Some(match api_key {
         6 => "AccessControlRecord, which 3.5 and later do not know",
@@ -15,7 +14,7 @@ pub(super) fn withdrawn(api_key: i16) -> Option<&'static str> {
     })
 }
 
-/// What a record says in the layout that an earlier release gave to the same type and version.
+/// Describes a record that matches an earlier release's layout for the same type and version.
 // FeatureLevelRecord 0 of 2.8 to 3.2: Name, MinFeatureLevel int16, MaxFeatureLevel int16.
 pub(super) fn layout(frame: &Frame<'_>) -> Option<String> {
     if frame.api_key != FeatureLevelRecord::API_KEY || frame.version != 0 {

@@ -1,5 +1,5 @@
-//! What only the end of reading reveals about problems: which of them follow from damage before them, which
-//! a start of Kafka would not come to, and whether the rest would load without a record.
+//! Refines problems once reading is complete: which are caused by earlier damage, which Kafka would never reach at
+//! startup, and whether the rest of the log would load without a record.
 
 use super::Image;
 use crate::error::Place;
@@ -11,7 +11,7 @@ use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Completes the problems of one reading.
+/// Finalizes the problems of one pass.
 pub(super) fn settle(problems: &mut Problems, image: &Image) {
     let log = image.log();
     removed(problems, log);
@@ -20,7 +20,7 @@ pub(super) fn settle(problems: &mut Problems, image: &Image) {
     rest(problems, image);
 }
 
-/// Names the topic that a record comes too late for, and the record that removed it.
+/// For records that refer to a deleted topic, adds the topic's name and the record that removed it.
 fn removed(problems: &mut Problems, log: &Log) {
     let topic = |problem: &Problem| {
         if problem.code != Code::UnknownTopic || problem.other.is_some() {
@@ -75,7 +75,7 @@ fn removed(problems: &mut Problems, log: &Log) {
     });
 }
 
-/// Where something is, in reading order: the file's place in the log, and the byte.
+/// A location in reading order: file index and byte position.
 type At = (usize, Position);
 
 fn at(log: &Log, place: &Place) -> Option<At> {
@@ -88,8 +88,7 @@ fn is_checkpoint(log: &Log, at: At) -> bool {
     log.files().get(at.0).is_some_and(|file| file.kind().is_checkpoint())
 }
 
-/// Says of everything behind the place where Kafka cuts the log, or stops loading the snapshot, that a
-/// start does not come to it.
+/// Flags problems that Kafka never reaches, because it truncates the log or stops loading the snapshot earlier.
 fn cut_off(problems: &mut Problems, log: &Log) {
     if let Some(stop) = stopped_loading(problems, log) {
         problems.edit(|problem| {
@@ -102,7 +101,7 @@ fn cut_off(problems: &mut Problems, log: &Log) {
     }
     let Some(cut) = log.kafka_cut() else { return };
     let from = at(log, &cut.place);
-    // A file that is no segment is none of the log's.
+    // The truncated file may not be among the log's segments, so fall back to the next one.
     let next = log.segments().iter().find(|segment| Some(segment.path()) > cut.place.file.as_ref());
     let next = next.and_then(|segment| at(log, &Place::file(Arc::clone(segment.path()))));
     problems.edit(|problem| {
@@ -120,7 +119,7 @@ fn cut_off(problems: &mut Problems, log: &Log) {
     });
 }
 
-/// Where Kafka stops loading the snapshot that the state rests on.
+/// Where Kafka stops loading the snapshot that the state is based on.
 fn stopped_loading(problems: &Problems, log: &Log) -> Option<Place> {
     let path = log.checkpoint()?.path();
     let stops = |f: &&Problem| {
@@ -130,15 +129,15 @@ fn stopped_loading(problems: &Problems, log: &Log) -> Option<Place> {
     problems.kept().iter().find(stops).map(|f| short(&f.place))
 }
 
-/// A place by the name of its file.
+/// Shortens a location's path to the file name.
 fn short(place: &Place) -> Place {
     let name = place.file.as_ref().and_then(|file| file.file_name());
     Place { file: name.map(|name| Arc::from(std::path::Path::new(name))), ..place.clone() }
 }
 
-/// Says of each record at which a controller stops whether everything after it loads.
+/// For each record that stops a controller, determines whether everything after it loads.
 fn rest(problems: &mut Problems, image: &Image) {
-    // Those that are only counted come after those that are kept.
+    // Problems that were only counted come after the kept ones.
     let mut later = problems.counts().any(|(code, _, count)| count > Problems::KEPT && stops(code));
     let log = image.log();
     let stops: Vec<bool> = problems.kept().iter().map(|problem| problem.rest_loads.is_some()).collect();
@@ -161,8 +160,7 @@ fn stops(code: Code) -> bool {
     Fault::of(code).is_some() || code.is_unread_record()
 }
 
-/// Whether later records need what this one sets although Kafka refuses it: the second topic of a name
-/// has partitions.
+/// Whether later records depend on this rejected one, as when the second topic with a name has partitions.
 fn carries_more(problem: &Problem, image: &Image, log: &Log) -> bool {
     if problem.code != Code::DuplicateTopicName {
         return false;
@@ -170,11 +168,11 @@ fn carries_more(problem: &Problem, image: &Image, log: &Log) -> bool {
     let Some(MetadataRecord::Topic(topic)) = record_at(log, &problem.place) else {
         return false;
     };
-    // A topic that is gone was removed by a record that cannot apply without it either.
+    // If the topic no longer exists, the record that removed it depends on this one too.
     image.topics().by_id(topic.topic_id).is_none_or(|topic| !topic.partitions().is_empty())
 }
 
-/// What a record cannot find, or finds otherwise than it should.
+/// The kind of object that a record found missing or in an unexpected state.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Fault {
     Topic,
@@ -202,7 +200,7 @@ impl Fault {
         })
     }
 
-    /// Whether a record of this type, had it been read, could have prevented it.
+    /// Whether a lost record of this type could explain the fault.
     fn needs(self, api_key: i16) -> bool {
         match self {
             Self::Topic => api_key == 2,
@@ -217,7 +215,7 @@ impl Fault {
     }
 }
 
-/// What a record sets, or needs to be set.
+/// An object that a record creates or depends on.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Key {
     Topic(Uuid),
@@ -227,7 +225,7 @@ enum Key {
     Acl(Uuid),
 }
 
-/// What a record sets.
+/// The object that a record creates.
 fn sets(record: &MetadataRecord<'_>) -> Option<Key> {
     use MetadataRecord as R;
     Some(match record {
@@ -240,7 +238,7 @@ fn sets(record: &MetadataRecord<'_>) -> Option<Key> {
     })
 }
 
-/// What a record needs, of the sort that it did not find.
+/// The object that a record with this fault depends on.
 fn needed(fault: Fault, record: &MetadataRecord<'_>) -> Option<Key> {
     use MetadataRecord as R;
     Some(match (fault, record) {
@@ -258,19 +256,19 @@ fn needed(fault: Fault, record: &MetadataRecord<'_>) -> Option<Key> {
     })
 }
 
-/// A place at which records are lost or left out.
+/// A location where records are lost or skipped.
 struct Hole {
     at: At,
     place: Place,
     words: String,
-    /// The type of the one record that is left out, when it is one and has a type.
+    /// The record type, if exactly one record was skipped and its type is readable.
     api_key: Option<i16>,
 }
 
-/// How many problems are explained, so that hostile input cannot cost much time.
+/// The maximum number of problems to explain, which bounds the time spent on hostile input.
 const EXPLAINED: usize = 1000;
 
-/// Points from records that cannot apply to the damage that they follow from.
+/// Links records that cannot be applied to the damage that caused the failure.
 fn explain(problems: &mut Problems, log: &Log) {
     let conflicts = |f: &Problem| Fault::of(f.code).is_some() && f.rest_loads.is_some();
     if !problems.kept().iter().any(conflicts) {
@@ -316,7 +314,7 @@ fn explain(problems: &mut Problems, log: &Log) {
     });
 }
 
-/// What a problem leaves out of the state.
+/// Describes the records that a problem removes from the state, if any.
 fn hole(problem: &Problem, log: &Log) -> Option<Hole> {
     let whole = matches!(
         problem.code,
@@ -332,9 +330,9 @@ fn hole(problem: &Problem, log: &Log) -> Option<Hole> {
             | Code::NoFooter
             | Code::StateBeforeUnknown
     );
-    // More records than are counted are left out, fewer are not lost.
+    // Records beyond the header's count are skipped. If there are too few, nothing is lost.
     let counted = problem.code == Code::RecordCountMismatch && problem.lost.is_some();
-    // One that is read by an assumption is not lost.
+    // A record decoded with an assumed layout is not lost.
     let one = problem.code.is_unread_record() && problem.lost.is_some();
     let applied = problem.code == Code::CrcMismatch && log.trust() == Trust::Untrusted;
     if applied {
@@ -359,7 +357,7 @@ fn hole(problem: &Problem, log: &Log) -> Option<Hole> {
     Some(Hole { at: at(log, &problem.place)?, place: problem.place.clone(), words, api_key })
 }
 
-/// What records of batches that are left out would set, with the place of the first that does.
+/// The objects that skipped batches would create, each with the location where it first appears.
 fn untrusted(log: &Log) -> BTreeMap<Key, (At, Place, &'static str)> {
     let mut found = BTreeMap::new();
     for batch in log.batches() {

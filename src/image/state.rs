@@ -1,5 +1,4 @@
-//! The state that a log leads to: the image, how much of what it took, and what was found on the way,
-//! all in one pass.
+//! The result of one pass over a log: the image, record counts and problems.
 
 use super::observer::{Changes, Hears, NoObserver, Observer, OneByOne};
 use super::reader::{Learnt, Reader};
@@ -15,7 +14,7 @@ use crate::source::RecordRef;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// An image with all that was learnt while it was read.
+/// An image, with everything collected while reading it.
 #[derive(Clone, Debug)]
 pub struct State {
     image: Image,
@@ -32,8 +31,8 @@ impl State {
         Self::read_with(log, NoObserver, |_| true)
     }
 
-    /// Reads a log as a program does that leaves out some records that can be read. Partitions are
-    /// taken without asking. Problems are those of [`State::read`].
+    /// Reads a log, applying only the records that `takes` accepts. Partitions bypass the filter. Problems are reported
+    /// as in [`State::read`].
     pub fn read_taking(log: Arc<Log>, takes: fn(&Reading<'_>) -> bool) -> Self {
         Self::read_with(log, NoObserver, takes)
     }
@@ -63,27 +62,27 @@ impl State {
         self.transactions.last().filter(|t| t.end == TransactionEnd::Open)
     }
 
-    /// All that was found: damage, records that were not understood or cannot apply.
+    /// All problems: damage, and records that could not be decoded or applied.
     pub fn problems(&self) -> &Problems {
         &self.problems
     }
 
-    /// Adds what another reading of the same files found.
+    /// Adds the problems from another pass over the same files.
     pub fn add_problems(&mut self, problems: Problems) {
         self.problems.extend(problems);
     }
 
-    /// Records of a newer Kafka, without which this is not the state of the cluster.
+    /// Records from a newer Kafka that could not be applied. If there are any, the state is incomplete.
     pub fn unapplied(&self) -> &Unapplied {
         &self.unapplied
     }
 
-    /// What the snapshot holds.
+    /// Record counts of the snapshot.
     pub fn checkpoint_tally(&self) -> &Tally {
         &self.checkpoint
     }
 
-    /// What the segments hold, also those older than the snapshot.
+    /// Record counts of the segments, including those older than the snapshot.
     pub fn log_tally(&self) -> &Tally {
         &self.log
     }
@@ -96,7 +95,7 @@ pub struct Pass<'a, O> {
     replay: Replay,
 }
 
-/// A pass between two of its records. It continues when its log has grown.
+/// A pass suspended between two records. It can resume when the log has grown.
 #[derive(Clone, Debug)]
 pub(super) struct Paused {
     learnt: Learnt,
@@ -104,7 +103,7 @@ pub(super) struct Paused {
 }
 
 impl Paused {
-    /// Before the first record.
+    /// Creates a pass positioned before the first record.
     pub(super) fn new(log: &Arc<Log>, takes: fn(&Reading<'_>) -> bool) -> Self {
         let mut replay = Replay::new(Image::empty(log.clone()));
         if let Some(provenance) = checkpoint_provenance(log) {
@@ -113,7 +112,7 @@ impl Paused {
         Self { learnt: Learnt::nothing(log, takes), replay }
     }
 
-    /// Continues, over the log that it was paused in or what that has grown to.
+    /// Resumes on the same log, or on a longer version of it.
     pub(super) fn go_on<O: Observer>(mut self, log: &Arc<Log>, observer: O) -> Pass<'_, O> {
         self.replay.go_on(Arc::clone(log));
         Pass { log, reader: Reader::new(log, self.learnt, observer), replay: self.replay }
@@ -125,7 +124,7 @@ impl Paused {
 }
 
 impl<'a, O: Observer> Pass<'a, O> {
-    /// A pass positioned before the first record, with whoever listens to it.
+    /// Creates a pass positioned before the first record.
     pub fn new(log: &'a Arc<Log>, observer: O) -> Self {
         Self::taking(log, observer, |_| true)
     }
@@ -139,8 +138,7 @@ impl<'a, O: Observer> Pass<'a, O> {
         self.read_batches(0..self.log.batch_count());
     }
 
-    /// Reads some batches, which follow the last one that was read, and shows how far it is in the log, in bytes.
-    /// Whether it came to their end.
+    /// Reads the next batches and reports progress in bytes. Returns `false` if cancelled.
     pub fn read_with_progress(&mut self, batches: Range<usize>, progress: &dyn Progress) -> bool {
         let (log, end) = (self.log, batches.end);
         if batches.start == 0 {
@@ -158,13 +156,13 @@ impl<'a, O: Observer> Pass<'a, O> {
         true
     }
 
-    /// Reads some batches, which follow the last one that was read.
+    /// Reads batches that directly follow the last one read.
     pub(super) fn read_batches(&mut self, batches: Range<usize>) {
         let (reader, replay) = (&mut self.reader, &mut self.replay);
         let hears = reader.observer.hears();
         let mut take = |item| reader.item(item, replay);
         match hears {
-            // What is decoded ahead takes memory, and whoever hears of it may keep little.
+            // Decoding ahead costs memory, while this observer itself may need very little.
             Hears::All => parallel::walk(self.log, batches, false, &mut take),
             Hears::Changes => parallel::read(self.log, batches, false, &mut take),
             Hears::Nothing => parallel::read(self.log, batches, true, &mut take),
@@ -172,12 +170,11 @@ impl<'a, O: Observer> Pass<'a, O> {
         replay.catch_up(reader);
     }
 
-    /// Whoever listens.
     pub fn observer(&mut self) -> &mut O {
         &mut self.reader.observer
     }
 
-    /// The image so far, and the records of a transaction that is open.
+    /// The image built so far, and the pending records of any open transaction.
     pub fn replay(&self) -> &Replay {
         &self.replay
     }
@@ -188,7 +185,7 @@ impl<'a, O: Observer> Pass<'a, O> {
         (paused, self.reader.observer)
     }
 
-    /// The state that the batches from a place on would lead to without some of their records.
+    /// Returns the state after also reading the batches from index `rest` on, filtered by `takes`.
     pub fn end_taking(&self, rest: usize, takes: fn(&Reading<'_>) -> bool) -> State {
         let log = Arc::clone(self.replay.image().log());
         let mut learnt = self.reader.learnt.clone();
@@ -198,12 +195,12 @@ impl<'a, O: Observer> Pass<'a, O> {
         pass.finish()
     }
 
-    /// The state that it led to.
+    /// Returns the resulting state.
     pub fn finish(self) -> State {
         self.finish_with().0
     }
 
-    /// The state that it led to, and whoever listened.
+    /// Returns the resulting state and the observer.
     pub fn finish_with(mut self) -> (State, O) {
         let (image, transactions) = self.replay.finish();
         self.reader.closing_problems(&image, &transactions);
@@ -223,9 +220,9 @@ impl<'a, O: Observer> Pass<'a, O> {
     }
 }
 
-/// The batches from a place on that are read between two looks whether to continue.
+/// The batches to read from index `at` before the next cancellation check.
 pub(super) fn next_piece(log: &Log, at: usize, end: usize) -> Range<usize> {
-    /// Those of a snapshot may have 8 MiB each.
+    /// Snapshot batches can be 8 MiB each.
     const IN_CHECKPOINT: usize = 4;
     const IN_LOG: usize = 1024;
     let piece = match log.batch(at).is_some_and(|batch| batch.in_checkpoint()) {
@@ -235,7 +232,7 @@ pub(super) fn next_piece(log: &Log, at: usize, end: usize) -> Range<usize> {
     at..at.saturating_add(piece).min(end)
 }
 
-/// How many bytes some batches take.
+/// The total size of the batches in bytes.
 pub(super) fn bytes_of(log: &Log, batches: Range<usize>) -> usize {
     let batches = batches.filter_map(|place| log.batch(place));
     let lengths = batches.map(|batch| batch.header().length as usize);

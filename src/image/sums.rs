@@ -1,28 +1,26 @@
-//! How many partitions are in which state, kept while the image changes.
+//! Partition counts by state, maintained as the image changes.
 
 use super::partition::Partition;
 
-/// Partitions by what each has at hand; one may count several times.
+/// Partition counts that need no record lookups. One partition can be in several counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PartitionSums {
     pub all: usize,
     /// Without a leader.
     pub offline: usize,
-    /// With fewer in-sync replicas than replicas, those being added left out.
+    /// With fewer in-sync replicas than replicas, not counting replicas being added.
     pub under_replicated: usize,
-    /// Being reassigned.
     pub reassigning: usize,
 }
 
-// The arithmetic wraps, so that the same type can hold by how much sums change.
+// The arithmetic wraps so that this type can also hold a delta.
 impl PartitionSums {
-    /// Counts another one.
     #[inline]
     pub(super) fn add(&mut self, partition: &Partition) {
         self.change(partition, usize::wrapping_add);
     }
 
-    /// Counts all that others counted.
+    /// Adds another set of counts.
     pub(super) fn add_all(&mut self, others: Self) {
         self.all = self.all.wrapping_add(others.all);
         self.offline = self.offline.wrapping_add(others.offline);
@@ -30,7 +28,6 @@ impl PartitionSums {
         self.reassigning = self.reassigning.wrapping_add(others.reassigning);
     }
 
-    /// Does not count one any more.
     #[inline]
     pub(super) fn remove(&mut self, partition: &Partition) {
         self.change(partition, usize::wrapping_sub);

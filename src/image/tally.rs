@@ -1,4 +1,4 @@
-//! How much of what a log holds.
+//! Record and byte counts of a log.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,7 @@ pub struct TypeTally {
 }
 
 impl TypeTally {
-    /// That of all types together.
+    /// The total over all types.
     pub fn of_all<K>(types: &BTreeMap<K, Self>) -> Self {
         types.values().fold(Self::default(), |sum, tally| Self {
             records: sum.records.saturating_add(tally.records),
@@ -46,7 +46,7 @@ impl TypeTally {
 }
 
 impl Tally {
-    // What a batch of magic 2 takes before its records.
+    // The header size of a batch with magic 2.
     const HEADER_BYTES: u64 = 61;
 
     pub(super) fn add_batch(&mut self) {

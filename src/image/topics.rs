@@ -41,12 +41,12 @@ impl Topic {
         self.record
     }
 
-    /// The MirrorTopicStateChangeRecord that has it in a cluster mirror; none out of any.
+    /// The MirrorTopicStateChangeRecord that put the topic in a cluster mirror; `None` if it is not mirrored.
     pub fn mirror(&self) -> Option<RecordRef> {
         self.mirror
     }
 
-    /// Its partitions by rising id.
+    /// Its partitions in ascending id order.
     pub fn partitions(&self) -> &[Partition] {
         &self.partitions
     }
@@ -56,7 +56,7 @@ impl Topic {
     }
 
     fn index(&self, id: i32) -> Result<usize, usize> {
-        // In a sound topic the number of a partition is its place.
+        // In a well-formed topic, a partition's id equals its index.
         match self.partitions.get(id as usize) {
             Some(partition) if partition.id() == id => Ok(id as usize),
             _ => self.partitions.binary_search_by_key(&id, Partition::id),
@@ -65,7 +65,7 @@ impl Topic {
 }
 
 /// A second TopicRecord for an id that no record removed.
-// Kafka: ReplicationControlManager refuses a name that is there, and TopicDelta begins with no partitions.
+// Kafka: ReplicationControlManager rejects an existing name, and TopicDelta begins with no partitions.
 fn created_again(before: &Topic, name: &str, at: RecordRef) -> Conflict {
     let (old, id) = (Quoted(&before.name), before.id);
     let partitions = counted(before.partitions.len(), "partition", "partitions");
@@ -88,34 +88,34 @@ fn created_again(before: &Topic, name: &str, at: RecordRef) -> Conflict {
 #[derive(Clone, Debug, Default)]
 pub struct Topics {
     topics: Slots,
-    // Shared by clones until a topic comes or goes: changes of partitions leave them alone.
+    // Shared by clones until a topic is created or removed. Partition changes do not touch them.
     by_id: Arc<HashMap<Uuid, Slot>>,
     by_name: Arc<HashMap<Arc<str>, Slot>>,
-    /// The ids that one name had at the same time, of such names only: none in a sound log.
+    /// The ids of topics that had the same name at the same time. Empty for a valid log.
     contested: Arc<HashMap<Arc<str>, BTreeSet<Uuid>>>,
-    /// All by name, once that was asked for.
+    /// All topics sorted by name, computed lazily.
     sorted: Arc<OnceLock<Vec<Slot>>>,
     sums: PartitionSums,
     /// The topic that partitions were last added to: in a snapshot they follow their topic.
     growing: Option<(Uuid, Slot)>,
 }
 
-// foldhash: ids and names are hashed millions of times, and SipHash takes a tenth of the opening.
+// foldhash: ids and names are hashed millions of times, and SipHash takes a tenth of the time to open a log.
 type HashMap<K, V> = std::collections::HashMap<K, V, foldhash::fast::RandomState>;
 
-/// Where a topic is in [`Slots`].
+/// An index into [`Slots`].
 type Slot = u32;
 
-/// A change of a partition that waits.
+/// A deferred partition change.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Waiting {
     topic: Slot,
-    /// Its place among all that wait.
+    /// The position in the queue.
     place: u32,
     at: RecordRef,
 }
 
-/// Topics by slot; those of removed topics are used again.
+/// Topics by slot. The slots of removed topics are reused.
 #[derive(Clone, Debug, Default)]
 struct Slots {
     slots: Vec<Option<Arc<Topic>>>,
@@ -159,7 +159,6 @@ impl Topics {
         self.by_id.len()
     }
 
-    /// Whether there is none.
     pub fn is_empty(&self) -> bool {
         self.by_id.is_empty()
     }
@@ -169,28 +168,27 @@ impl Topics {
         self.sums.all
     }
 
-    /// How many of them are in which state: kept up to date, so that this costs nothing.
+    /// Partition counts by state. They are maintained incrementally, so this call is free.
     pub fn sums(&self) -> PartitionSums {
         self.sums
     }
 
-    /// The topic of an id.
     pub fn by_id(&self, id: Uuid) -> Option<&Arc<Topic>> {
         self.topics.get(self.slot(id)?)
     }
 
-    /// The topic that a name leads to: of several with one name, the last one written.
+    /// Looks up a topic by name. If several share the name, returns the last one written.
     pub fn by_name(&self, name: &str) -> Option<&Arc<Topic>> {
         self.topics.get(*self.by_name.get(name)?)
     }
 
-    /// Whether its name leads to a topic.
+    /// Whether looking up the topic's name returns this topic.
     pub fn is_named(&self, topic: &Topic) -> bool {
         let named = self.by_name(&topic.name);
         named.is_some_and(|named| named.id == topic.id)
     }
 
-    /// All topics of a name, in no order. Of a sound log it is one at most.
+    /// All topics with this name, in arbitrary order. A valid log has at most one.
     pub fn of_name(&self, name: &str) -> impl Iterator<Item = &Arc<Topic>> {
         let contested = self.contested.get(name);
         let one = contested.is_none().then(|| self.by_name(name)).flatten();
@@ -199,13 +197,13 @@ impl Topics {
         one.into_iter().chain(all.filter(move |topic| *topic.name == *name))
     }
 
-    /// All topics in no order.
+    /// All topics, in arbitrary order.
     pub fn iter(&self) -> impl Iterator<Item = &Arc<Topic>> {
         self.topics.slots.iter().flatten()
     }
 
-    /// All topics by name, in the order of Kafka's shell, and those of one name by id. They are sorted when
-    /// that is asked for the first time, for all clones at once until a topic comes or goes.
+    /// All topics sorted by name as in Kafka's shell, then by id. The order is computed on first use and shared by all
+    /// clones until a topic is created or removed.
     pub fn by_order(&self) -> impl Iterator<Item = &Arc<Topic>> {
         let sorted = self.sorted.get_or_init(|| {
             let slots = (0..).zip(&self.topics.slots);
@@ -217,7 +215,7 @@ impl Topics {
         sorted.iter().filter_map(|slot| self.topics.get(*slot))
     }
 
-    /// Forgets the order by name: a topic comes or goes.
+    /// Invalidates the cached order when a topic is created or removed.
     fn unsort(&mut self) {
         match Arc::get_mut(&mut self.sorted) {
             Some(sorted) => drop(sorted.take()),
@@ -225,7 +223,7 @@ impl Topics {
         }
     }
 
-    /// The topics that names lead to, in no order.
+    /// The topics that are reachable by name, in arbitrary order.
     pub fn named(&self) -> impl Iterator<Item = (&Arc<str>, &Arc<Topic>)> {
         self.by_name.iter().filter_map(|(name, &slot)| Some((name, self.topics.get(slot)?)))
     }
@@ -237,7 +235,7 @@ impl Topics {
         }
     }
 
-    /// Gives back what the list of the topic grown last reserved, when another one comes.
+    /// Switches the growing topic and frees the previous one's spare capacity.
     fn grow(&mut self, next: Option<(Uuid, Slot)>) {
         if self.growing == next {
             return;
@@ -250,7 +248,7 @@ impl Topics {
         self.growing = next;
     }
 
-    /// Gives back what growing lists reserved; call it once all is read.
+    /// Frees spare capacity. Call it after everything has been read.
     pub(super) fn settle(&mut self) {
         self.grow(None);
         self.topics.slots.shrink_to_fit();
@@ -293,8 +291,8 @@ impl Topics {
         (Change::Topic { id, before, after }, contested.or(again))
     }
 
-    /// Takes a topic out of all maps. The name goes with its topic, even when another topic of that
-    /// name remains by id.
+    /// Removes a topic from the indexes. Its name entry is removed too, even if another topic with that name remains
+    /// reachable by id.
     fn take(&mut self, id: Uuid) -> Option<Arc<Topic>> {
         if !self.by_id.contains_key(&id) {
             return None;
@@ -316,8 +314,8 @@ impl Topics {
         self.take(record.topic_id).ok_or_else(|| unknown_topic(at, "a removal", record.topic_id))
     }
 
-    /// Takes all partitions of a topic that has none yet, by rising number, and their sums. Gives them back where there is
-    /// no such topic.
+    /// Sets all partitions (in ascending id order) of an empty topic and adds their counts. Returns the partitions if
+    /// the topic is missing, shared or not empty.
     pub(super) fn fill(&mut self, id: Uuid, partitions: Vec<Partition>, sums: PartitionSums) -> Vec<Partition> {
         let topic = self.slot(id).and_then(|slot| self.topics.get_mut(slot)).and_then(Arc::get_mut);
         let Some(topic) = topic.filter(|topic| topic.partitions.is_empty()) else {
@@ -328,7 +326,7 @@ impl Topics {
         Vec::new()
     }
 
-    // Kafka: TopicDelta.replay(PartitionRecord) replaces the partition whole, epochs included.
+    // Kafka: TopicDelta.replay(PartitionRecord) replaces the whole partition, epochs included.
     pub(super) fn set_partition(&mut self, id: Uuid, partition: Partition) -> Result<Change, Conflict> {
         // Kafka: TopicDelta.apply fails for a topic without a name, and all that was read with it is lost.
         let unknown = || {
@@ -367,16 +365,16 @@ impl Topics {
         Ok(Change::Partition { topic: record.topic_id, before: Some(before), after: partition.clone() })
     }
 
-    /// A change that can be read, for [`Self::change_partitions`]: the `n`th of those that wait. Until then no topic may
-    /// come or go.
+    /// Creates the `n`th queue entry for [`Self::change_partitions`] from a decodable change. No topic may be created
+    /// or removed until it is applied.
     #[inline]
     pub(super) fn waiting(&self, n: usize, topic: Uuid, at: RecordRef) -> Waiting {
         Waiting { topic: self.by_id.get(&topic).copied().unwrap_or(Slot::MAX), place: n as u32, at }
     }
 
-    /// Applies changes topic by topic, and those of each topic in their order: one by one they would cost several times
-    /// as much, for topics, partitions and their records are far apart in memory. Gives those that cannot apply, in the
-    /// order of all.
+    /// Applies changes grouped by topic, preserving their order within each topic. Applying them one by one would be
+    /// several times slower, because topics, partitions and records are far apart in memory. Returns conflicts in log
+    /// order.
     pub(super) fn change_partitions(&mut self, mut waiting: Vec<Waiting>, records: Records<'_>) -> Vec<Conflict> {
         let (sums, mut conflicts) = change_all(&mut self.topics.slots, 0, &mut waiting, records);
         self.sums.add_all(sums);
@@ -410,8 +408,8 @@ impl Topics {
         Ok(Change::Mirror { topic: topic.id, before, after })
     }
 
-    // Kafka: TopicsDelta.replay(ClearElrRecord): only partitions that have an ELR change, and their
-    // partition epoch rises with it.
+    // Kafka: TopicsDelta.replay(ClearElrRecord): only partitions that have an ELR change, and their partition epoch is
+    // incremented.
     pub(super) fn clear_elr(&mut self, at: RecordRef, record: &ClearElrRecord<'_>) -> Result<Change, Conflict> {
         let name = record.topic_name.to_str();
         let slots: Vec<Slot> = if name.is_empty() {
@@ -444,15 +442,15 @@ impl Topics {
     }
 }
 
-/// Applies changes to the topics from slot `first` on, many of them on all cores. Returns by how much the sums change, and
-/// the conflicts, each with the place of its change.
+/// Applies changes to the topics from slot `first` on, in parallel if there are many. Returns the delta of the sums,
+/// and the conflicts with their queue positions.
 fn change_all(
     slots: &mut [Option<Arc<Topic>>],
     first: usize,
     waiting: &mut [Waiting],
     records: Records<'_>,
 ) -> (PartitionSums, Vec<(u32, Conflict)>) {
-    /// So many records fit into the cache of one core.
+    /// This many records fit in one core's cache.
     const AT_ONCE: usize = 1 << 10;
     if waiting.len() > AT_ONCE && slots.len() > 1 {
         let (low, high) = slots.split_at_mut(slots.len() / 2);
@@ -515,7 +513,7 @@ fn to_change<'t>(
     })
 }
 
-/// Gives back what a map reserved, unless others have it too.
+/// Frees a map's spare capacity, unless the map is shared.
 fn shrink<K: Eq + std::hash::Hash, V>(map: &mut Arc<HashMap<K, V>>) {
     if let Some(map) = Arc::get_mut(map) {
         map.shrink_to_fit();

@@ -4,18 +4,18 @@ use super::DecodedRecord;
 use crate::record::Unread;
 use crate::source::RecordRef;
 
-/// What a state lacks because the type or version of some records is unknown.
+/// Records that were not applied because their type or version is unknown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Unapplied {
     pub records: u64,
-    /// The first of them.
+    /// The first `KEPT` such records.
     pub first: Vec<RecordRef>,
     /// The metadata.version at which the last of them was written.
     pub level: Option<i16>,
 }
 
 impl Unapplied {
-    /// As many are kept with their place.
+    /// The maximum number of handles kept.
     const KEPT: usize = 1000;
 
     pub(super) fn add(&mut self, at: RecordRef, record: &DecodedRecord<'_>, level: Option<i16>) {

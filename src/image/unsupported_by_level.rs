@@ -1,4 +1,4 @@
-//! What of a state its own metadata.version cannot express, as after a downgrade.
+//! Finds state that the image's metadata.version cannot represent, as after a downgrade.
 
 use super::conflict::place;
 use super::partition::Directories;
@@ -9,9 +9,9 @@ use crate::problem::{Code, Problem, Problems};
 use crate::record::Frame;
 use crate::source::RecordRef;
 
-/// The first object of each kind that the level has no place for.
-// Kafka: MetadataLoader.initializeNewPublishers writes the image again at its level before anyone gets it, and
-// ImageWriterOptions throws for what would be lost.
+/// Reports the kinds of objects that the level cannot represent, with one example record.
+// Kafka: MetadataLoader.initializeNewPublishers writes the image again at its level before publishing it, and
+// ImageWriterOptions throws if metadata would be lost.
 pub(super) fn report(log: &Log, image: &Image, problems: &mut Problems) {
     let Some((level, set)) = image.features().metadata_version() else {
         return;
@@ -81,7 +81,7 @@ fn partition(image: &Image, level: i16) -> Lost {
 }
 
 fn names_directories(image: &Image, partition: &Partition) -> bool {
-    // Nearly all are of a version without them, and need not be read.
+    // Record version 0 has no directories, so nearly all records can be skipped without decoding.
     let at = partition.directories_record();
     let frame = image.records().value(at).and_then(|value| Frame::parse(value).ok());
     frame.is_none_or(|frame| frame.version > 0)

@@ -1,9 +1,8 @@
-//! What a cluster would be without some of its parts: which partitions lose their leader or fall under
-//! min.insync.replicas, who may lead them then, and whether the quorum survives.
+//! Simulates the loss of parts of a cluster: which partitions lose their leader or fall below min.insync.replicas,
+//! which replicas can lead instead, and whether the quorum survives.
 //!
-//! Follows what the controller does when brokers are fenced or directories fail
-//! (`ReplicationControlManager`, `PartitionChangeBuilder`), in one pass over the partitions and without a
-//! copy of the image.
+//! Follows what the controller does when brokers are fenced or directories fail (`ReplicationControlManager`,
+//! `PartitionChangeBuilder`), in one pass over the partitions and without copying the image.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -18,65 +17,63 @@ use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// How a partition is hit.
+/// How a partition is affected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Harm {
-    /// A replica leads it that lacks records, since unclean.leader.election.enable lets it: what only the others
-    /// had is lost.
+    /// unclean.leader.election.enable lets an out-of-sync replica lead. Records that only the others had are lost.
     Loss,
-    /// Nobody may lead it: it can be neither written nor read.
+    /// No replica can lead, so it can be neither written nor read.
     NoLeader,
-    /// It has no leader as it is, and waits for replicas that have all records: those are all gone now.
+    /// It is already offline, and loses all the complete replicas that it is waiting for.
     LastCopy,
-    /// It has a leader, and fewer replicas in sync than min.insync.replicas: producers that ask for all
-    /// acknowledgements are refused.
+    /// It has a leader, but fewer in-sync replicas than min.insync.replicas: producers with acks=all are rejected.
     UnderMinIsr,
 }
 
-/// A partition that is hit.
+/// An affected partition.
 #[derive(Clone, Copy, Debug)]
 pub struct Hit<'a> {
     pub topic: &'a Arc<Topic>,
-    /// Itself, as it is now.
+    /// Its state before the failure.
     pub partition: &'a Partition,
-    /// How it is hit, the worst.
+    /// The worst effect.
     pub harm: Harm,
-    /// Who leads it then.
+    /// The leader after the failure.
     pub leader: Option<i32>,
-    /// The min.insync.replicas that it is held to, and where that comes from.
+    /// The effective min.insync.replicas, and its source.
     pub min_isr: (i32, ConfigSource),
 }
 
-/// What the replicas of a partition can do once parts are gone, and what the controller makes of it.
+/// The outcome of a partition's leader election after the failure.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Chances {
-    /// Who leads then.
+    /// The leader after the failure.
     pub leader: Option<i32>,
-    /// Whether that one lacks records.
+    /// Whether that leader lacks records.
     pub unclean: bool,
-    /// Who is in sync then, in the order of the replicas.
+    /// The ISR after the failure, in replica order.
     pub isr: Vec<i32>,
-    /// Who may lead.
+    /// The replicas that could lead.
     pub candidates: Candidates,
 }
 
 /// The quorum of controllers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Voters {
-    /// All voters; none when the log names none.
+    /// All voters; empty if unknown.
     pub all: Vec<i32>,
-    /// Those that are left, as far as that is known.
+    /// The voters not known to be gone.
     pub left: Vec<i32>,
-    /// Those of them that may be gone as well: see [`Gone::unplaced`].
+    /// The voters in `left` that may be gone as well: see [`Gone::unplaced`].
     pub unplaced: Vec<i32>,
-    /// How many must be left.
+    /// The size of a majority.
     pub needed: usize,
-    /// Whether the leader is among those that are gone; none when that is not known.
+    /// Whether the leader is gone; `None` if unknown.
     pub leader_gone: Option<bool>,
 }
 
 impl Voters {
-    /// Whether a majority is left; none when that is not known.
+    /// Whether a majority remains; `None` if unknown.
     pub fn survive(&self) -> Option<bool> {
         let sure = self.left.len().saturating_sub(self.unplaced.len());
         match self.all.len() {
@@ -92,25 +89,24 @@ impl Voters {
 pub struct Without<'a> {
     image: &'a Image,
     min_isr: MinIsr<'a>,
-    /// Where a leader that lacks records may be elected.
+    /// Which topics allow unclean leader election.
     pub unclean: UncleanElections<'a>,
     pub gone: Gone,
     live: BTreeSet<i32>,
     elr: bool,
-    /// How many partitions have a replica on what is gone.
+    /// How many partitions lose a replica.
     pub touched: u64,
-    /// How many of these have no leader as it is.
+    /// How many of these were already offline.
     pub leaderless_before: u64,
     /// How many partitions each broker takes over.
     pub takes_over: BTreeMap<i32, u64>,
-    /// Partitions that are hit: the worst first, then by topic and number. That another replica leads is no harm.
+    /// Affected partitions, worst first, then by topic and number. A leader change alone does not count.
     pub hits: Vec<Hit<'a>>,
-    /// The quorum.
     pub voters: Voters,
 }
 
 impl<'a> Without<'a> {
-    /// Thinks the parts away.
+    /// Simulates the loss of `gone`.
     pub fn of(configs: EffectiveConfigs<'a>, gone: Gone) -> Self {
         let mut without = Self::unasked(configs, gone);
         if without.gone.brokers.is_empty() && without.gone.directories.is_empty() {
@@ -125,7 +121,7 @@ impl<'a> Without<'a> {
         without
     }
 
-    /// The cluster without each of its brokers in turn, by id: one pass over the partitions for all of them.
+    /// Simulates the loss of each broker separately, in a single pass over the partitions. Keyed by broker id.
     pub fn each_broker(configs: EffectiveConfigs<'a>) -> BTreeMap<i32, Self> {
         let image = configs.image();
         let ids = image.cluster().brokers().keys();
@@ -146,7 +142,7 @@ impl<'a> Without<'a> {
         all
     }
 
-    /// No partition was looked at yet.
+    /// The initial value, before any partition is checked.
     fn unasked(configs: EffectiveConfigs<'a>, gone: Gone) -> Self {
         let image = configs.image();
         let live = image.cluster().brokers().values();
@@ -195,7 +191,7 @@ impl<'a> Without<'a> {
             match leader {
                 None => Harm::NoLeader,
                 Some(_) if chances.unclean => Harm::Loss,
-                // What was under it before is not worse off.
+                // A partition that was already below the minimum is no worse off.
                 Some(_) if under(chances.isr.len()) && !under(partition.isr_count()) => Harm::UnderMinIsr,
                 Some(_) => return,
             }
@@ -225,7 +221,7 @@ impl<'a> Without<'a> {
         })
     }
 
-    /// What the replicas of a partition can do, and what the controller makes of it.
+    /// Simulates the leader election for a partition.
     pub fn chances(&self, topic: &Topic, partition: &'a Partition) -> Chances {
         self.chances_of(topic, &self.image.partition(partition))
     }
@@ -234,7 +230,7 @@ impl<'a> Without<'a> {
     fn chances_of(&self, topic: &Topic, view: &PartitionView<'a>) -> Chances {
         let left = self.lost(view).filter(|(_, lost)| !lost);
         let left: Vec<i32> = left.map(|(id, _)| id).collect();
-        // Only a hostile log has so many replicas.
+        // Only a malicious log has this many replicas.
         let many: Option<BTreeSet<i32>> = (left.len() > 32).then(|| left.iter().copied().collect());
         let is_left = |id| match &many {
             Some(many) => many.contains(&id),
@@ -251,16 +247,15 @@ impl<'a> Without<'a> {
         let unclean = unclean.filter(|_| clean.is_none() && self.unclean.of_topic(topic));
         let in_sync = Among::of(view.isr);
         let mut isr: Vec<i32> = left.into_iter().filter(|id| in_sync.has(*id)).collect();
-        // Who is elected from the ELR or from the rest is in sync with itself.
+        // A leader elected from outside the ISR becomes its only member.
         if let Some(elected) = clean.or(unclean).filter(|id| !isr.contains(id)) {
             isr = vec![elected];
         }
         Chances { leader: clean.or(unclean), unclean: unclean.is_some(), isr, candidates }
     }
 
-    /// How many of the replicas that have all records can be elected when they come back, of so many that went
-    /// together. Brokers are fenced one after the other: who goes while enough are in sync does not count as
-    /// complete any more.
+    /// How many of `awaited` complete replicas that failed together are electable when they return. Brokers are fenced
+    /// one at a time, and one that leaves while enough others are in sync no longer counts as complete.
     pub fn electable(&self, hit: &Hit<'_>, awaited: usize) -> usize {
         let wanted = usize::try_from(hit.min_isr.0).unwrap_or(1).max(1);
         match self.elr {
@@ -274,12 +269,12 @@ impl<'a> Without<'a> {
         !self.hits.is_empty() || self.voters.survive() == Some(false)
     }
 
-    /// How many partitions have another leader then.
+    /// How many partitions change leader.
     pub fn new_leaders(&self) -> u64 {
         self.takes_over.values().sum()
     }
 
-    /// How many partitions are hit so.
+    /// How many partitions are affected in this way.
     pub fn count(&self, harm: Harm) -> u64 {
         self.hits.iter().filter(|hit| hit.harm == harm).count() as u64
     }
@@ -291,7 +286,7 @@ fn worst_first(a: &Hit<'_>, b: &Hit<'_>) -> Ordering {
     a.harm.cmp(&b.harm).then_with(names).then_with(|| a.partition.id().cmp(&b.partition.id()))
 }
 
-// Kafka: VoterSet and LeaderState.updateHighWatermark want more than half of the voters.
+// Kafka: VoterSet and LeaderState.updateHighWatermark require more than half of the voters.
 fn quorum(image: &Image, gone: &Gone) -> Voters {
     let all = part::voters(image);
     let left = all.iter().filter(|id| !gone.controllers.contains(id));

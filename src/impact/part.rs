@@ -1,4 +1,4 @@
-//! What is supposed to be gone, in the words of a user and as nodes and directories.
+//! Parses the parts whose failure is simulated, and resolves them to nodes and directories.
 
 use crate::ids::{NodeId, Uuid};
 use crate::image::Image;
@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
-/// A part of a cluster that may be gone.
+/// A part of a cluster that can fail.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Part {
     /// A node with all its roles.
@@ -20,7 +20,7 @@ pub enum Part {
     Directory(Uuid),
 }
 
-/// Words that name no part.
+/// The error for an invalid or unknown part.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NotAPart(String);
 
@@ -35,7 +35,7 @@ impl std::error::Error for NotAPart {}
 impl FromStr for Part {
     type Err = NotAPart;
 
-    /// Reads `3` (a node), `broker:3`, `controller:3001`, `rack:a`, `rack:"a"` or `directory:ID`.
+    /// Parses `3` (a node), `broker:3`, `controller:3001`, `rack:a`, `rack:"a"` or `directory:ID`.
     fn from_str(text: &str) -> Result<Self, NotAPart> {
         let wrong = || NotAPart("expected ID, broker:ID, controller:ID, rack:NAME or directory:ID".to_owned());
         let id = |text: &str| text.parse().ok().filter(|id| *id >= 0).ok_or_else(wrong);
@@ -56,10 +56,10 @@ impl FromStr for Part {
 }
 
 impl Part {
-    /// Reads parts with commas between them. Commas in double quotes belong to a name.
+    /// Parses a comma-separated list. Commas inside double quotes are part of a name.
     ///
     /// # Errors
-    /// When one of them is none.
+    /// If any entry is invalid.
     pub fn list(text: &str) -> Result<Vec<Self>, NotAPart> {
         let mut quoted = false;
         let parts = text.split(|c| {
@@ -70,7 +70,7 @@ impl Part {
     }
 }
 
-/// A name, or one in double quotes, with those inside it doubled.
+/// Removes optional double quotes around a name. Quotes inside them must be doubled.
 fn unquoted(text: &str) -> Option<String> {
     let Some(rest) = text.strip_prefix('"') else {
         return Some(text.to_owned());
@@ -81,7 +81,7 @@ fn unquoted(text: &str) -> Option<String> {
     (quotes(inner) == quotes(&name).saturating_mul(2)).then_some(name)
 }
 
-/// The name of a rack as [`Part::list`] reads it.
+/// Quotes a rack name if [`Part::list`] requires it.
 fn quoted(name: &str) -> Cow<'_, str> {
     match name.contains(['"', ',']) {
         true => format!("\"{}\"", name.replace('"', "\"\"")).into(),
@@ -101,24 +101,23 @@ impl fmt::Display for Part {
     }
 }
 
-/// All that is supposed to be gone.
+/// The nodes and directories that are assumed to fail.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Gone {
     pub brokers: BTreeSet<i32>,
-    /// Log dirs of brokers that stay.
+    /// Log directories that fail individually.
     pub directories: BTreeSet<Uuid>,
     /// Members of the quorum.
     pub controllers: BTreeSet<i32>,
-    /// Voters of which nobody knows whether they are gone: a rack is, and the metadata has the racks of brokers
-    /// alone.
+    /// Voters that may or may not be in a failed rack: the metadata has racks only for brokers.
     pub unplaced: BTreeSet<i32>,
 }
 
 impl Gone {
-    /// Finds the parts in a cluster.
+    /// Resolves the parts in a cluster.
     ///
     /// # Errors
-    /// When there is no such part; says which there are.
+    /// If a part does not exist. The message lists those that do.
     pub fn of(image: &Image, parts: &[Part]) -> Result<Self, NotAPart> {
         let mut gone = Self::default();
         let voters: BTreeSet<i32> = voters(image).into_iter().collect();
@@ -170,7 +169,7 @@ impl Gone {
                 gone.controllers.extend(Some(id).filter(is_controller));
             }
         }
-        // Who names a controller beside a rack shows which of them are there.
+        // Controllers given along with a rack are assumed to be the only ones in it.
         let names_controllers = |part: &Part| match part {
             Part::Controller(_) => true,
             Part::Node(id) => !is_broker(id),
@@ -207,7 +206,7 @@ fn voter_of(image: &Image, directory: Uuid) -> Option<i32> {
     (!directory.is_reserved()).then_some(voter.id.0)
 }
 
-/// The voters: those of the log, in a static quorum as the last leader knew them.
+/// The voters from the log. In a static quorum, those of the last leader change, or else of quorum-state.
 pub(super) fn voters(image: &Image) -> Vec<i32> {
     let quorum = image.quorum();
     let ids = |ids: &mut dyn Iterator<Item = NodeId>| ids.map(|id| id.0).collect();
@@ -222,7 +221,7 @@ pub(super) fn voters(image: &Image) -> Vec<i32> {
     }
 }
 
-/// What there is instead, for those who misspelt one.
+/// Lists the existing parts of this kind, for the error message.
 fn known(image: &Image, part: &Part) -> String {
     const SHOWN: usize = 12;
     let list = |what: &str, mut all: Vec<String>| {

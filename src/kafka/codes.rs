@@ -1,4 +1,4 @@
-//! Codes in records and Kafka's names for them. A code that Kafka does not know stays what it is.
+//! Numeric codes in records and Kafka's names for them. Unknown codes are preserved.
 
 use std::fmt;
 
@@ -12,10 +12,10 @@ macro_rules! code {
         impl $name {
             $($(#[$each])* #[doc = concat!("`", $text, "`")] pub const $constant: Self = Self($code);)*
 
-            /// Every code that Kafka knows, in the order of numbers.
+            /// Every code that Kafka knows, in numeric order.
             pub const ALL: &'static [Self] = &[$(Self::$constant,)*];
 
-            /// Kafka's name; nothing for a code that Kafka does not know.
+            /// Kafka's name; `None` for a code that Kafka does not know.
             pub fn name(self) -> Option<&'static str> {
                 match self {
                     $(Self::$constant => Some($text),)*
@@ -28,7 +28,7 @@ macro_rules! code {
                 Self::ALL.iter().copied().find(|code| code.name() == Some(name))
             }
 
-            /// The name for people, where an unknown code keeps its number: `unknown (99)`.
+            /// The display name. An unknown code keeps its number: `unknown (99)`.
             pub fn readable(self) -> Readable {
                 Readable { name: self.name(), code: self.0.into() }
             }
@@ -43,7 +43,7 @@ macro_rules! code {
     };
 }
 
-/// A code for people, see `readable` of each code.
+/// The display form of a code, returned by `readable`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Readable {
     name: Option<&'static str>,
@@ -98,7 +98,7 @@ code! {
 }
 
 code! {
-    /// What an ACL is about.
+    /// The operation that an ACL applies to.
     // Kafka: AclOperation.
     AclOperation(i8), else "UNKNOWN";
     ANY = 1 "ANY";
@@ -146,7 +146,7 @@ code! {
 }
 
 code! {
-    /// How far a migration from ZooKeeper has come.
+    /// The state of a migration from ZooKeeper.
     // Kafka: ZkMigrationState of 3.5 to 3.9, gone in 4.0; 3.4 had 1 and 2 the other way round.
     ZkMigrationState(i8), else "UNKNOWN";
     NONE = 0 "NONE";
@@ -157,8 +157,8 @@ code! {
 }
 
 code! {
-    /// Whether the leader of a partition still recovers from an unclean election. In a change record
-    /// -1 is "as it was".
+    /// Whether a partition's leader is still recovering from an unclean election. In a change record, -1 means
+    /// unchanged.
     // Kafka: LeaderRecoveryState.of throws for others.
     LeaderRecoveryState(i8), else "UNKNOWN";
     RECOVERED = 0 "RECOVERED";
@@ -166,7 +166,7 @@ code! {
 }
 
 code! {
-    /// What a topic is to do in its cluster mirror; of the wishes only MIRRORING, PAUSED and STOPPED make sense.
+    /// A topic's state in its cluster mirror. Only MIRRORING, PAUSED and STOPPED make sense as desired states.
     // Kafka: a draft of 4.5 (KIP-1279).
     MirrorState(i8), else "UNKNOWN";
     LOG_ALIGNMENT = 0 "LOG_ALIGNMENT";
@@ -195,8 +195,8 @@ impl ScramMechanism {
 mod tests {
     use super::*;
 
-    /// What Kafka 4.4.0 makes of every code from -1 to 39; the head of the file names the calls. It does not know
-    /// what 4.5 adds.
+    /// Compares with the output of Kafka 4.4.0 for codes -1 to 39, which lacks the additions of 4.5. The file's header
+    /// lists the calls used.
     #[test]
     fn equals_kafkas_enums() {
         let mut seen = 0;

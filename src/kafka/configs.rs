@@ -30,8 +30,7 @@ pub enum Scope {
 }
 
 impl Scope {
-    /// The scope whose definitions hold for a config resource; none for loggers of brokers and
-    /// unknown types.
+    /// The scope for a config resource type; `None` for broker loggers and unknown types.
     pub fn of(resource: ConfigResourceType) -> Option<Self> {
         match resource {
             ConfigResourceType::BROKER => Some(Self::Broker),
@@ -71,36 +70,37 @@ pub struct Config {
     pub scope: Scope,
     /// Its key.
     pub name: &'static str,
-    /// The type of its value, by the latest release that has it.
+    /// The value type in the latest release that has this config.
     #[serde(rename = "type")]
     pub kind: Type,
     /// Whether Kafka checks its values, beyond the type. Brokers report such configs and no others.
     pub validator: bool,
-    /// Its default as Kafka prints it. None: the default is null, or the config is required.
+    /// The default as Kafka prints it; `None` if it is null or the config is required.
     pub default: Option<&'static str>,
     /// Whether a value must be given.
     #[serde(default)]
     pub required: bool,
-    /// The first release of those read that has it: `3.3.2`.
+    /// The first sampled release that has it, such as `3.3.2`.
     pub first: &'static str,
-    /// The last release of those read that has it: `3.9.2`.
+    /// The last sampled release that has it, such as `3.9.2`.
     pub last: &'static str,
-    /// For a topic config, the broker configs that give its default, the strongest first.
+    /// For a topic config, the broker configs that give its default, highest precedence first.
     #[serde(default)]
     pub broker_synonyms: Vec<&'static str>,
 }
 
-/// The newest release whose definitions were read. Those of 4.5 are a draft (KIP-1279): only new ones are here.
+/// The newest sampled release. For 4.5, only the new draft definitions (KIP-1279) are included.
 const LATEST: &str = "4.4.0";
 
 impl Config {
-    /// Whether a release has it. Releases between those read count as the ones around them, later ones as the newest.
+    /// Whether a release has this config. Releases between sampled ones are inferred from their neighbors, and later
+    /// ones are treated like the newest.
     pub fn in_release(&self, release: Release) -> bool {
         let within = |first: Release, last: Release| first <= release && (release <= last || self.is_current());
         matches!((self.first.parse(), self.last.parse()), (Ok(a), Ok(b)) if within(a, b))
     }
 
-    /// The default as it would be set: of a list without the brackets of [`Self::default`].
+    /// The default as a user would set it: [`Self::default`] without the brackets around lists.
     pub fn default_value(&self) -> Option<&'static str> {
         let default = self.default?;
         let bare = |text: &'static str| text.strip_prefix('[')?.strip_suffix(']');
@@ -134,7 +134,7 @@ impl Config {
         }
     }
 
-    /// Whether the newest release read has it.
+    /// Whether the newest sampled release has this config.
     pub fn is_current(&self) -> bool {
         self.last >= LATEST
     }
@@ -158,8 +158,8 @@ pub fn config(scope: Scope, name: &str) -> Option<&'static Config> {
     found.ok().and_then(|index| all().get(index))
 }
 
-/// The definition that holds for a key of a resource. A broker's key behind `listener.name.LISTENER.`,
-/// or behind that and a SASL mechanism, is defined as the bare key is.
+/// Looks up the definition of a resource's key. A broker key prefixed with `listener.name.LISTENER.`, and optionally a
+/// SASL mechanism, uses the definition of the bare key.
 pub fn definition(resource: ConfigResourceType, key: &str) -> Option<&'static Config> {
     let scope = Scope::of(resource)?;
     if let Some(found) = config(scope, key) {
@@ -172,7 +172,7 @@ pub fn definition(resource: ConfigResourceType, key: &str) -> Option<&'static Co
     rest.match_indices('.').take(2).find_map(|(at, _)| config(scope, rest.get(at.saturating_add(1)..)?))
 }
 
-/// Whether a config of brokers belongs to one node by its nature: that nodes differ in it says nothing.
+/// Whether a broker config is inherently per-node, so that differences between nodes are expected.
 pub fn is_of_one_node(name: &str) -> bool {
     matches!(
         name,
@@ -190,8 +190,8 @@ pub fn is_of_one_node(name: &str) -> bool {
     )
 }
 
-/// Whether a key is one of a cluster mirror and holds no secret: one of its own, or of a client's that brokers
-/// have as well.
+/// Whether a key is a known non-secret cluster mirror config: either the mirror's own, or a client config that brokers
+/// also define.
 // Kafka: a draft of 4.5 (KIP-1279).
 pub fn is_plain_of_mirror(name: &str) -> bool {
     const OWN: [&str; 23] = [
@@ -229,8 +229,8 @@ pub fn topic_synonyms(broker_name: &str) -> impl Iterator<Item = &'static Config
     all().iter().filter(move |c| c.broker_synonyms.contains(&broker_name))
 }
 
-/// Whether Kafka 4.2 and later keep a key of a resource when they replay its record. Others are in
-/// the log and in no image, and are lost with the next snapshot.
+/// Whether Kafka 4.2 and later keep a key of a resource when they replay its record. Other keys stay in the log but
+/// never reach an image, and are lost with the next snapshot.
 // Kafka: DefaultSupportedConfigChecker of 4.4.0.
 pub fn kept_on_replay(resource: ConfigResourceType, name: &str) -> bool {
     match Scope::of(resource) {
@@ -241,7 +241,7 @@ pub fn kept_on_replay(resource: ConfigResourceType, name: &str) -> bool {
     }
 }
 
-/// The same of an older release, 4.2 or later.
+/// Like `kept_on_replay`, for a specific older release (4.2 or later).
 pub fn kept_on_replay_of(release: Release, resource: ConfigResourceType, name: &str) -> bool {
     match Scope::of(resource) {
         Some(Scope::Broker) => true,
@@ -318,7 +318,7 @@ mod tests {
         assert_eq!(broker.filter(|c| c.validator).count(), 229);
     }
 
-    // Asked of the real checker for every name here, over all resource types.
+    // Verified against the real checker for every name here and all resource types.
     #[test]
     fn keys_that_kafka_drops_on_replay() {
         use ConfigResourceType as Resource;

@@ -1,4 +1,4 @@
-//! The features beside metadata.version, and the ranges that each release says it supports.
+//! The features other than metadata.version, and the ranges that each release says it supports.
 
 use super::levels::{self, METADATA_VERSION, MIRRORS};
 use super::releases::Release;
@@ -27,12 +27,12 @@ pub struct Feature {
 #[non_exhaustive]
 pub struct FeatureLevel {
     pub level: i16,
-    /// The metadata.version from which new clusters get this level by default. It is no limit: an
-    /// existing cluster may use the level at a lower metadata.version.
+    /// The metadata.version from which new clusters get this level by default. This is not a minimum: an existing
+    /// cluster may use the level at a lower metadata.version.
     pub bootstrap: i16,
-    /// The first release where it is a production level; none while no release has it for production.
+    /// The first release in which this is a production level; `None` if there is none yet.
     pub since: Option<Release>,
-    /// Features that must be at least at a level before this one is accepted.
+    /// The minimum levels of other features that this level requires.
     pub requires: &'static [(&'static str, i16)],
 }
 
@@ -40,8 +40,8 @@ const fn at(level: i16, bootstrap: i16, since: Release) -> FeatureLevel {
     FeatureLevel { level, bootstrap, since: Some(since), requires: &[] }
 }
 
-/// Every feature that releases up to 4.5 know above level 0, beside metadata.version.
-// Kafka: 4.0 alone also wanted metadata.version 21 for kraft.version 1.
+/// Every feature that releases up to 4.5 know above level 0, other than metadata.version.
+// Kafka: only 4.0 also required metadata.version 21 for kraft.version 1.
 pub const FEATURES: &[Feature] = &[
     Feature {
         name: ELR_VERSION,
@@ -60,12 +60,12 @@ pub const FEATURES: &[Feature] = &[
 ];
 
 impl Feature {
-    /// The greatest level that a release supports; 0 when it has the feature not at all.
+    /// The highest level that a release supports; 0 if it lacks the feature.
     pub fn latest(&self, release: Release) -> i16 {
         self.levels.iter().filter(|l| l.since.is_some_and(|since| since <= release)).map(|l| l.level).max().unwrap_or(0)
     }
 
-    /// Whether a release has a level above 0 for production.
+    /// Whether any release has a production level above 0.
     pub fn is_released(&self) -> bool {
         self.levels.iter().any(|level| level.since.is_some())
     }
@@ -78,14 +78,13 @@ impl Feature {
     }
 }
 
-/// A feature by name; metadata.version is none of them.
+/// Looks up a feature by name. Returns `None` for metadata.version.
 pub fn feature(name: &str) -> Option<&'static Feature> {
     FEATURES.iter().find(|f| f.name == name)
 }
 
-/// The range that a release's registrations list for a feature, metadata.version included. Nothing
-/// when they do not list it, which Kafka reads as 0 to 0, and for a release that the table of levels
-/// does not know.
+/// The range that a release's registrations list for a feature, metadata.version included. Returns `None` if they do
+/// not list it, which Kafka reads as 0 to 0, or if the release is unknown.
 // Kafka: QuorumFeatures.defaultSupportedFeatureMap leaves out features whose latest level is 0.
 pub fn supported_range(name: &str, release: Release) -> Option<(i16, i16)> {
     let latest_metadata = levels::latest_production(release)?;

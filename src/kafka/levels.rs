@@ -1,12 +1,12 @@
 //! metadata.version: its levels, what each gates, and which release knows it.
 //!
-//! Kafka: `MetadataVersion` of 4.4.0 for levels 7 to 34, of 3.9.2 for those below, and of 3.3 to 4.4
-//! for which release calls which level unstable. What is here of 4.5 is a draft: see [`NEXT`].
+//! Kafka: `MetadataVersion` of 4.4.0 for levels 7 to 34, of 3.9.2 for those below, and of 3.3 to 4.4 for which release
+//! calls which level unstable. The data for 4.5 is a draft: see [`NEXT`].
 
 use super::releases::Release;
 use std::fmt;
 
-/// The name under which metadata.version is among features.
+/// The feature name of metadata.version.
 pub const METADATA_VERSION: &str = "metadata.version";
 
 /// A level of metadata.version.
@@ -19,16 +19,16 @@ pub struct Level {
     pub name: &'static str,
     /// Whether Kafka says that it changed metadata records; a downgrade across such a level is refused.
     pub changes_metadata: bool,
-    /// The version of RegisterBrokerRecord that is written from here.
+    /// The RegisterBrokerRecord version written at this level.
     pub register_broker: i16,
     /// The version of RegisterControllerRecord; controllers do not register below level 15.
     pub register_controller: Option<i16>,
     /// The version of PartitionRecord, and below [`GIVEN_LEADER_EPOCHS`] also of PartitionChangeRecord.
     pub partition: i16,
-    /// The release before the level's own that already knows it, as unstable. What an unstable level
-    /// represents may differ from what was released: 3.9 has 22 for what 4.0 has as 23.
+    /// The earlier release that already knows this level as unstable. Its meaning may change before it is released:
+    /// level 22 of 3.9 became level 23 of 4.0.
     pub unstable_in: Option<Release>,
-    /// What it brings, in a few words.
+    /// A short description of what the level adds.
     pub gates: &'static str,
 }
 
@@ -86,8 +86,8 @@ pub const LEVELS: &[Level] = &[
     row(35, "4.5-IV1", true, 4, Some(0), 2, None, "leader epochs in changes of partitions, cluster mirroring"),
 ];
 
-/// Each release with its latest production level, oldest first. Levels 1 to 3 come from 3.0 to 3.2,
-/// where metadata.version was no feature yet.
+/// Each release with its latest production level, oldest first. Levels 1 to 3 come from 3.0 to 3.2, where
+/// metadata.version was not yet a feature.
 const RELEASES: &[(Release, i16)] = &[
     (Release::new(3, 0), 1),
     (Release::new(3, 1), 2),
@@ -106,42 +106,43 @@ const RELEASES: &[(Release, i16)] = &[
     (Release::new(4, 4), 33),
 ];
 
-/// The release in the making, and the levels of which one will be its latest production level. Nodes support a
-/// level above that one only where `unstable.feature.versions.enable` is set.
+/// The upcoming release, and the candidates for its latest production level. Nodes support a level above that one only
+/// where `unstable.feature.versions.enable` is set.
 pub const NEXT: (Release, &[i16]) = (Release::new(4, 5), &[33, 34, 35]);
 
 /// The lowest level that 4.0 and later read: 3.3-IV3.
 pub const MINIMUM_4X: i16 = 7;
 
-/// From here brokers may migrate from ZooKeeper: 3.4-IV0.
+/// From this level on, brokers may migrate from ZooKeeper: 3.4-IV0.
 pub const MIGRATION: i16 = 8;
 
-/// From here there are metadata transactions: 3.6-IV1.
+/// From this level on, there are metadata transactions: 3.6-IV1.
 pub const TRANSACTIONS: i16 = 13;
 
-/// From here controllers register: 3.7-IV0.
+/// From this level on, controllers register: 3.7-IV0.
 pub const CONTROLLERS_REGISTER: i16 = 15;
 
-/// From here partitions name the log directories of replicas: 3.7-IV2.
+/// From this level on, partitions name the log directories of replicas: 3.7-IV2.
 pub const DIRECTORIES: i16 = 17;
 
 /// The first level at which partitions can have eligible leader replicas.
 pub const ELR: i16 = 23;
 
-/// From here brokers report cordoned log directories: 4.3-IV0.
+/// From this level on, brokers report cordoned log directories: 4.3-IV0.
 pub const CORDONED_DIRECTORIES: i16 = 30;
 
-/// From here a controller's registration can be deleted: 4.4-IV2.
+/// From this level on, a controller's registration can be deleted: 4.4-IV2.
 pub const CONTROLLERS_UNREGISTER: i16 = 33;
 
-/// From here changes of partitions give the leader epoch, where it was one more with each leader: 4.5-IV1.
+/// From this level on, partition changes carry the leader epoch instead of implying an increment with each leader:
+/// 4.5-IV1.
 pub const GIVEN_LEADER_EPOCHS: i16 = 35;
 
-/// From this release on each live voter must be registered before a feature changes, and no longer each static one.
+/// From this release on, a feature change requires all live voters to be registered, rather than all static voters.
 // Kafka: KAFKA-20865.
 pub const LIVE_VOTERS_REGISTER: Release = Release::new(4, 5);
 
-/// From here topics may be in a cluster mirror: 4.5-IV1.
+/// From this level on, topics may be in a cluster mirror: 4.5-IV1.
 pub const MIRRORS: i16 = 35;
 
 /// A level by its number.
@@ -155,7 +156,7 @@ pub fn level_named(name: &str) -> Option<&'static Level> {
     LEVELS.iter().find(|l| l.name == name)
 }
 
-/// A level as people write it: its number, its name, or a release (its latest production level).
+/// Parses a level number, a level name, or a release (meaning its latest production level).
 pub fn parse_level(text: &str) -> Option<&'static Level> {
     match text.parse() {
         Ok(number) => level(number),
@@ -164,13 +165,12 @@ pub fn parse_level(text: &str) -> Option<&'static Level> {
 }
 
 /// The latest production level of a release given as text, `4.3.1` or `4.3`.
-// Kafka: MetadataVersion.fromVersionString ignores what follows the second point.
+// Kafka: MetadataVersion.fromVersionString ignores what follows the second dot.
 pub fn level_of_release(text: &str) -> Option<i16> {
     text.parse().ok().and_then(latest_production)
 }
 
-/// The latest production level of a release, of [`NEXT`] the highest that it may be; nothing for one that this
-/// table does not know.
+/// The latest production level of a release, or the highest candidate for [`NEXT`]; `None` for an unknown release.
 pub fn latest_production(release: Release) -> Option<i16> {
     with_next().find(|(r, _)| *r == release).map(|(_, level)| level)
 }
@@ -188,7 +188,7 @@ pub fn first_release(level: i16) -> Option<Release> {
     with_next().find(|(_, latest)| *latest >= level).map(|(release, _)| release)
 }
 
-/// The first release that knows the level at all, be it as unstable.
+/// The first release that knows the level at all, even as unstable.
 pub fn first_known(number: i16) -> Option<Release> {
     level(number)?.unstable_in.or_else(|| first_release(number))
 }
@@ -199,19 +199,19 @@ pub fn readers(level: i16) -> Option<(Release, Option<Release>)> {
     Some((first, (level < MINIMUM_4X).then_some(Release::new(3, 9))))
 }
 
-/// The releases that are out with their latest production levels, oldest first.
+/// The published releases with their latest production levels, oldest first.
 pub fn releases() -> impl Iterator<Item = (Release, i16)> {
     RELEASES.iter().copied()
 }
 
-/// The same, and the release in the making with the highest level that it may have.
+/// Like `releases`, plus the upcoming release with its highest candidate level.
 pub fn with_next() -> impl Iterator<Item = (Release, i16)> {
     let (next, levels) = NEXT;
     releases().chain(levels.last().map(|&level| (next, level)))
 }
 
-/// The lowest level above `target` and up to `current` that changed metadata records, which is what a
-/// downgrade from `current` to `target` is refused for. Nothing when it would be accepted.
+/// The lowest level above `target` and up to `current` that changed metadata records and so blocks the downgrade.
+/// Returns `None` if the downgrade would be accepted.
 // Kafka: MetadataVersion.checkIfMetadataChanged.
 pub fn downgrade_blocker(current: i16, target: i16) -> Option<&'static Level> {
     LEVELS.iter().find(|l| l.level > target && l.level <= current && l.changes_metadata)
@@ -228,8 +228,8 @@ impl fmt::Display for LevelText {
     }
 }
 
-/// The lowest level that writes a record of this type (apiKey) in this version; none when every level
-/// does, or no released one.
+/// The lowest level that writes a record of this type (apiKey) in this version; `None` if every level does or no known
+/// level does.
 pub fn first_to_write(api_key: i16, version: i16) -> Option<&'static Level> {
     let writes = |row: &&Level| match api_key {
         0 => row.register_broker >= version,
@@ -332,7 +332,7 @@ mod tests {
         assert_eq!(LevelText(99).to_string(), "unknown level (99)");
     }
 
-    // The first level of 4.4.0's MetadataVersion for which each of its methods is...Supported says yes.
+    // The first level for which each is...Supported method of MetadataVersion 4.4.0 returns true.
     #[test]
     fn types_of_records_have_a_first_level() {
         let first = |api_key| first_to_write(api_key, 0).map(|l| l.level);

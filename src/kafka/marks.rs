@@ -1,13 +1,12 @@
-//! The mark of a decommissioned controller: an entry in the Features list of its registration.
+//! A decommissioned controller is identified by an entry in the Features list of its registration.
 
 /// The name of the entry. No feature of that name exists and none can be finalized.
 pub const DECOMMISSIONED: &str = "__decommissioned_controller";
 
-/// The range with which the mark is written.
+/// The version range written with the entry.
 pub const DECOMMISSIONED_RANGE: (i16, i16) = (1, 1);
 
-/// Whether a registration with these entries is marked: the name is listed, whatever its range and
-/// however often.
+/// Whether these feature names indicate a decommissioned controller. The range and any duplicates are irrelevant.
 pub fn is_marked<'a>(names: impl IntoIterator<Item = &'a str>) -> bool {
     names.into_iter().any(|name| name == DECOMMISSIONED)
 }

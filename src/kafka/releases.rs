@@ -1,18 +1,15 @@
-//! Kafka's releases by their first two numbers, which decide what a release knows.
+//! Kafka releases by major and minor version, which determine what a release supports.
 
 use std::fmt;
 
-/// A release of Kafka: `4.4`. A third number does not change what metadata it reads.
+/// A Kafka release, such as `4.4`. The patch version does not affect which metadata it reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Release {
-    /// The first number.
     pub major: u16,
-    /// The second number.
     pub minor: u16,
 }
 
 impl Release {
-    /// The release of these two numbers.
     pub const fn new(major: u16, minor: u16) -> Self {
         Self { major, minor }
     }
@@ -24,7 +21,7 @@ impl fmt::Display for Release {
     }
 }
 
-/// Text that names no release.
+/// The error for text that is not a release number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NotARelease;
 
@@ -36,7 +33,7 @@ impl fmt::Display for NotARelease {
 
 impl std::error::Error for NotARelease {}
 
-/// Reads `4.4`, `4.3.1`, `4.3.1-rc0`: what follows the second point or a hyphen is ignored.
+/// Reads `4.4`, `4.3.1`, `4.3.1-rc0`: what follows the second dot or a hyphen is ignored.
 impl std::str::FromStr for Release {
     type Err = NotARelease;
 

@@ -1,8 +1,7 @@
-//! Decides what is secret. Nothing else may: whoever shows, writes or hexes a value asks here, and
-//! shows [`REDACTED`] instead unless the user asked to reveal.
+//! The only place that decides what is secret. Code that shows, writes or hex-dumps a value must check here, and show
+//! [`REDACTED`] instead unless the user asked to reveal secrets.
 //!
-//! When in doubt it hides: a value shown by mistake is out permanently, one hidden by mistake is a flag
-//! away.
+//! When in doubt, it hides the value: a leak cannot be undone, but a wrongly hidden value only takes a flag to reveal.
 
 mod names;
 mod within;
@@ -13,20 +12,20 @@ use crate::schema::{self, Schemas, Struct};
 use std::collections::HashSet;
 use std::sync::OnceLock;
 
-/// What is in the place of a secret.
+/// The placeholder for a hidden value.
 // Kafka: RecordRedactor, MetadataNode.
 pub const REDACTED: &str = "[redacted]";
 
-/// Whether the value of a config is secret: by its key, or by a secret inside it.
+/// Whether a config value is secret, because of its key or its content.
 ///
-/// Secret by their key are configs of type PASSWORD, bare or behind `listener.name.LISTENER.`,
-/// `listener.name.LISTENER.MECHANISM.` and `config.providers.PROVIDER.param.`, on any kind of
-/// resource; and keys without a definition for that resource whose name has a telling word (password,
-/// pwd, token, private, ...) or ends in a key. Other defined keys are not, whatever their names. Of a cluster
-/// mirror, which has the credentials of another cluster, every key is that is not known to be plain.
+/// Keys of type PASSWORD are secret on any resource, whether bare or prefixed with `listener.name.LISTENER.`,
+/// `listener.name.LISTENER.MECHANISM.` or `config.providers.PROVIDER.param.`. So are keys not defined for the resource
+/// whose name contains a sensitive word (password, pwd, token, private, ...) or ends in the word "key". Other defined
+/// keys are not secret, whatever their names. A cluster mirror holds another cluster's credentials, so its keys are
+/// secret unless known to be harmless.
 ///
-/// Secret whatever the key is a value that holds a password in an address or an option, an Authorization
-/// header, or what only keys and tokens look like.
+/// Under any key, a value is secret if it contains a password in a URL or option, an Authorization header, or something
+/// that looks like a key or token.
 pub fn is_secret_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
     is_secret_key(resource, key) || within::has_secret(value)
 }
@@ -52,34 +51,32 @@ pub fn is_secret_field(record: &str, field: &str) -> bool {
     record == "UserScramCredentialRecord" && matches!(field, "Salt" | "StoredKey" | "ServerKey")
 }
 
-/// Whether a record value must be hidden as a whole when its fields cannot be distinguished or trusted:
-/// it does not decode, has bytes left over or unknown tags, or is in a damaged batch. `None` is a
-/// value whose type itself cannot be read.
+/// Whether a record value must be hidden as a whole when its fields cannot be distinguished or trusted: it does not
+/// decode, has bytes left over or unknown tags, or is in a damaged batch. `None` means that even the type is
+/// unreadable.
 ///
-/// ConfigRecord (4) and UserScramCredentialRecord (11) carry secrets. RegisterBrokerRecord (0) carries
-/// static configs from version 5 on, where a broker of another make may report any key; all its versions
-/// are hidden, for a damaged version number, and the unknown tag under which an older version would carry
-/// them, cannot be trusted either. Those of types that no release has are shown: they are evidence, and
-/// nothing else shows what they are.
+/// ConfigRecord (4) and UserScramCredentialRecord (11) carry secrets. RegisterBrokerRecord (0) carries static configs
+/// from version 5 on, and a third-party broker may report any key. All its versions are hidden, because the version
+/// number may be damaged and an older version could carry the configs in an unknown tag. Values of unknown types are
+/// shown, since their bytes are the only evidence of what they are.
 pub fn hides_whole_value(api_key: Option<i16>) -> bool {
     api_key.is_none_or(carries_secrets)
 }
 
-/// Whether records of a type carry secrets, by what Kafka has in them.
+/// Whether Kafka stores secrets in records of this type.
 pub fn carries_secrets(api_key: i16) -> bool {
     matches!(api_key, 0 | 4 | 11)
 }
 
-/// Whether a value of a type that carries secrets must be hidden as a whole although a schema that was
-/// given tells its fields apart: the schema has another record by that number, so that no rule about
-/// its fields is known.
+/// Whether a value must be hidden entirely even though a user-supplied schema decodes it. This is the case if the
+/// schema reuses a secret-carrying apiKey for a different record, whose fields no rule covers.
 pub fn hides_given_record(api_key: i16, name: &str) -> bool {
     let built_in = Schemas::builtin().metadata(api_key);
     carries_secrets(api_key) && built_in.is_none_or(|record| record.name() != name)
 }
 
-/// Whether a field that only a given schema knows is secret, by the names of its struct and itself and,
-/// for the value of a pair, by its key; or by what a text holds. Numbers, booleans and ids are not.
+/// Whether a field known only to a user-supplied schema is secret. Checks the struct and field names, the key of a
+/// key-value pair, and the text content. Numbers, booleans and ids are not secret.
 pub fn is_secret_given_field(record: &str, field: &str, key: Option<&str>, text: Option<&str>) -> bool {
     let carries = matches!(record, "ConfigRecord" | "UserScramCredentialRecord" | "BrokerStaticConfig");
     let lower = field.to_lowercase();
@@ -92,7 +89,7 @@ pub fn is_secret_given_field(record: &str, field: &str, key: Option<&str>, text:
 
 /// Whether the built-in schemas have a field, in a record or nested struct of this name.
 pub fn is_built_in_field(record: &str, field: &str) -> bool {
-    /// Every field, by the names of its struct and itself.
+    /// Every field as (struct name, field name).
     type Fields = HashSet<(&'static str, &'static str), foldhash::fast::FixedState>;
     static FIELDS: OnceLock<Fields> = OnceLock::new();
     fn collect(layout: &'static Struct, all: &mut Fields) {
@@ -121,8 +118,8 @@ fn is_password(key: &str) -> bool {
     configs::config(Scope::Broker, key).is_some_and(|c| c.kind == Type::Password)
 }
 
-/// The keys that a prefixed key may represent: what follows one of the places where the prefix may
-/// end. A listener's or provider's name may itself hold points, so every point is such a place.
+/// Returns the suffix after each dot. Listener and provider names can contain dots, so the prefix may end at any of
+/// them.
 fn behind_points(rest: &str) -> impl Iterator<Item = &str> {
     rest.match_indices('.').filter_map(|(at, point)| rest.get(at.saturating_add(point.len())..))
 }
@@ -170,7 +167,7 @@ mod tests {
             seen += 1;
         }
         assert_eq!(seen, 15);
-        // Named by no telling word: the type alone decides.
+        // These names have no sensitive word, so only the type makes them secret.
         assert!(is_secret_key(BROKER, "listener.name.ext.ssl.truststore.certificates"));
         assert!(is_secret_key(BROKER, "ssl.keystore.certificate.chain"));
     }
@@ -219,7 +216,7 @@ mod tests {
         assert!(!is_secret_key(ConfigResourceType::GROUP, "retention.ms"));
     }
 
-    // The password type of the clients of 4.4.0; the other keys are those of a draft.
+    // The PASSWORD configs come from the 4.4.0 clients, the other keys from a draft.
     #[test]
     fn a_mirror_shows_only_what_is_known_to_be_plain() {
         let mirror = ConfigResourceType::CLUSTER_MIRROR;

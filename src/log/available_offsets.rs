@@ -1,5 +1,5 @@
-//! Which moments of a directory can be asked for: from where the log or one of the snapshots shows the
-//! state, up to where the log continues without a hole.
+//! The offsets at which the state can be reconstructed: from offset 0 or a snapshot, for as long as the log is
+//! contiguous.
 
 use super::expand::Limits;
 use super::scan::{Ends, ends, scan};
@@ -8,28 +8,28 @@ use crate::ids::{Offset, Timestamp};
 use crate::source::{Files, Source};
 use std::path::Path;
 
-/// A run of offsets of which the state after each is known.
+/// An inclusive range of offsets at which the state is known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reach {
-    /// The first one, -1 for the state that `format` made.
+    /// -1 means the state that `format` wrote.
     pub first: Offset,
-    /// When the record there was appended, as far as it is known.
+    /// The append time of `first`, if known.
     pub first_time: Option<Timestamp>,
     pub last: Offset,
-    /// When the record there was appended, as far as it is known.
+    /// The append time of `last`, if known.
     pub last_time: Option<Timestamp>,
 }
 
-/// A run of the log without a hole.
+/// A contiguous range of the log.
 type Run = Reach;
 
 impl Log {
-    /// Which offsets can be asked for with [`Options::at`](super::Options::at), in order, with holes
-    /// between them. Looks at the first and last bytes of snapshots that are not used.
+    /// Returns the sorted, disjoint ranges that are valid for [`Options::at`](super::Options::at). Reads the first and
+    /// last bytes of unused snapshots.
     pub fn reach(&self) -> Vec<Reach> {
         let runs = self.runs();
         let mut all: Vec<Reach> = Vec::new();
-        // What begins with offset 0, or by itself, needs no snapshot.
+        // A log that starts at offset 0, or a standalone segment, needs no snapshot.
         if let Some(first) = runs.first()
             && (first.first == Offset(0) || self.folder.is_none())
         {
@@ -81,8 +81,8 @@ impl Log {
         runs
     }
 
-    /// Where complete snapshots of its directory end, and the time that their headers name: in no order,
-    /// and the one that is used among them. Looks at the first and last bytes of the others.
+    /// Returns the end offset and header time of the snapshot in use and of the directory's other complete snapshots,
+    /// unordered. Reads only the first and last bytes of the others.
     pub fn checkpoint_ends(&self) -> Vec<(Offset, Option<Timestamp>)> {
         let has_log = self.segments().iter().any(|file| !file.batches().is_empty());
         let used = self.checkpoint();
@@ -90,7 +90,7 @@ impl Log {
         let others = self.passed_over().iter().filter_map(|file| {
             let name = file.path.file_name()?.to_string_lossy();
             let kind = FileKind::of_name(&name)?;
-            // What format wrote is state only while the log is empty, and `.deleted` is no candidate.
+            // The bootstrap snapshot counts only while the log is empty, and `.deleted` files never do.
             let candidate = name.ends_with(".checkpoint") && !(kind.is_format_time() && has_log);
             match kind {
                 FileKind::Checkpoint { end, .. } if candidate => {
@@ -104,12 +104,12 @@ impl Log {
     }
 }
 
-/// Bytes that the batch of a footer takes at most.
+/// Maximum size of a footer batch, in bytes.
 const EDGE: u64 = 256;
-/// Bytes that the first batch takes at most: header, kraft.version, voters.
+/// Maximum size of the first batch (header, kraft.version, voters), in bytes.
 const HEAD: u64 = 64 << 10;
 
-/// Whether the last batch of a file is that of a snapshot footer, with the right CRC.
+/// Whether the file ends with a snapshot footer that has a valid CRC.
 // Kafka: RecordsSnapshotWriter.freeze writes the footer in a batch of its own.
 fn ends_with_footer(storage: &Files, path: &Path) -> bool {
     let bytes = storage.tail(path, EDGE).unwrap_or_default();
@@ -120,7 +120,7 @@ fn ends_with_footer(storage: &Files, path: &Path) -> bool {
     })
 }
 
-/// The time that the header of a snapshot names.
+/// The timestamp in a snapshot's header.
 fn header_time(storage: &Files, path: &Path) -> Option<Timestamp> {
     ends_of(storage.head(path, HEAD).ok()?.0).header
 }

@@ -5,23 +5,23 @@ use crate::ids::{Epoch, Offset, Timestamp};
 use crate::text::named;
 use std::fmt;
 
-/// Bytes before those that the size field counts: the offset and the size itself.
+/// Bytes not counted by the size field: the base offset and the size itself.
 pub(crate) const OVERHEAD: u64 = 12;
-/// Where the magic is, the same for every magic.
+/// Position of the magic byte, in every format version.
 pub(crate) const MAGIC_AT: usize = 16;
 /// Bytes of a header of magic 2; the records follow.
 pub(crate) const HEADER: u64 = 61;
 /// The first byte that the CRC of magic 2 covers.
 pub(crate) const CRC_FROM: u64 = 21;
-/// The least size field that any magic can have.
+/// The minimum value of the size field for any magic.
 pub(crate) const LEAST_SIZE: i32 = 14;
-/// The least size field of magic 2.
+/// The minimum value of the size field for magic 2.
 pub(crate) const LEAST_SIZE_V2: i32 = 49;
 
 /// How the records of a batch are compressed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Codec {
-    /// Not at all, as Raft leaders and snapshot writers do it.
+    /// Uncompressed, as written by Raft leaders and snapshot writers.
     None,
     /// RFC 1952.
     Gzip,
@@ -69,13 +69,12 @@ named! {
     pub enum TimestampType {
         /// Each record has its own.
         CreateTime = "CreateTime",
-        /// Every record has the batch's greatest.
+        /// Every record has the batch's max timestamp.
         LogAppendTime = "LogAppendTime",
     }
 }
 
-/// The header of a batch as it is on disk. Batches of magic 0 and 1 have the fields that theirs
-/// give, see [`super::legacy`].
+/// The on-disk batch header. Magic 0 and 1 provide only some of the fields; see [`super::legacy`].
 // Kafka: DefaultRecordBatch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BatchHeader {
@@ -93,9 +92,9 @@ pub struct BatchHeader {
     pub attributes: i16,
     /// Offset of the last record, less the base offset.
     pub last_offset_delta: i32,
-    /// Time that the records' deltas count from, or the delete horizon.
+    /// The base for the records' timestamp deltas, or the delete horizon.
     pub base_timestamp: Timestamp,
-    /// The greatest time of a record; in metadata logs the append time.
+    /// The latest record timestamp; in metadata logs, the append time.
     pub max_timestamp: Timestamp,
     /// -1 in metadata logs.
     pub producer_id: i64,
@@ -103,13 +102,13 @@ pub struct BatchHeader {
     pub producer_epoch: i16,
     /// -1 in metadata logs.
     pub base_sequence: i32,
-    /// How many records the header announces.
+    /// The record count declared in the header.
     pub count: i32,
 }
 
 impl BatchHeader {
-    /// Reads the 61 bytes at the head of a slice, whatever magic they name. The length is what the
-    /// size field says, 12 more; nothing of it is checked against the bytes that remain.
+    /// Parses the first 61 bytes, regardless of magic. `length` is the size field plus 12, and is not checked against
+    /// the slice.
     ///
     /// # Errors
     /// When there are fewer than 61 bytes.
@@ -178,7 +177,7 @@ impl BatchHeader {
     }
 
     /// Sequence of the record with this offset delta, -1 in a batch without sequences.
-    // Kafka: DefaultRecord.readFrom takes every negative base sequence for none.
+    // Kafka: DefaultRecord.readFrom treats any negative base sequence as no sequence.
     pub fn sequence(&self, offset_delta: i32) -> i32 {
         if self.base_sequence < 0 {
             return -1;

@@ -1,4 +1,4 @@
-//! What the files of one state say about each other: names, and a snapshot that the log continues.
+//! Consistency checks across files: their names, and whether the log continues from the snapshot.
 
 use super::continuity::{REFUSES, follow};
 use super::scan::{Ends, Scan, Tail};
@@ -12,7 +12,7 @@ use crate::text::Rfc3339;
 use std::path::Path;
 use std::sync::Arc;
 
-/// A file that was read and judged.
+/// A file that has been scanned and classified.
 #[derive(Debug)]
 pub(crate) struct Opened {
     pub(crate) path: Arc<Path>,
@@ -32,7 +32,7 @@ impl Opened {
         self.scan.entries.iter().any(|e| e.counts() && !e.is(Entry::CONTROL))
     }
 
-    /// Whether a batch of data is whole in it: the first of a snapshot has the metadata.version.
+    /// Whether it has an intact data batch. The first one in a snapshot contains the metadata.version.
     // Kafka: FeaturesImage is written before all others.
     pub(super) fn has_level(&self) -> bool {
         let mut entries = self.scan.entries.iter();
@@ -53,10 +53,10 @@ impl Opened {
     }
 }
 
-/// Says what is wrong with a snapshot by itself.
+/// Reports problems within a snapshot.
 pub(crate) fn check_checkpoint(file: &Opened, problems: &mut Problems) {
     let place = Place::file(Arc::clone(&file.path));
-    // What is wrong with a first batch that nobody can trust, or that is not there, is reported as such.
+    // A missing or untrusted first batch is reported separately.
     let first = file.scan.entries.first();
     if file.ends.header.is_none() && first.is_some_and(Entry::is_trusted) {
         problems.push(
@@ -64,11 +64,11 @@ pub(crate) fn check_checkpoint(file: &Opened, problems: &mut Problems) {
                 .kafka(file.loading()),
         );
     }
-    // Kafka: a snapshot of a log that has begun always holds the metadata.version at least.
+    // Kafka: a snapshot of a non-empty log always contains at least the metadata.version.
     let begun = file.kind.end().is_some_and(|end| end > Offset(0));
     let sound = file.scan.entries.iter().all(Entry::is_trusted);
     let hollow = file.is_complete() && begun && sound && !file.has_data();
-    // The footer is the last record, so it shows nothing when the tail could not be read.
+    // The footer is the last record, so it also counts as missing when the tail is unreadable.
     if !file.ends.footer {
         problems.push(
             Problem::new(
@@ -84,7 +84,7 @@ pub(crate) fn check_checkpoint(file: &Opened, problems: &mut Problems) {
     follow(std::slice::from_ref(file), &mut own);
     own.edit(|problem| in_checkpoint(problem, file.ends.quiet));
     if hollow {
-        // That offsets are missing says the same.
+        // This replaces the missing-offsets problem, which has the same cause.
         let gap = own.kept().iter().find(|f| f.code == Code::OffsetGap);
         let words = "the snapshot has a header and a footer, but no data between them";
         let mut problem = Problem::new(Code::HollowSnapshot, Place::file(Arc::clone(&file.path)), words)
@@ -97,10 +97,10 @@ pub(crate) fn check_checkpoint(file: &Opened, problems: &mut Problems) {
 }
 
 impl Opened {
-    /// What Kafka makes of a snapshot that does not begin or end as it should.
-    // Kafka: FileLogInputStream ends at bytes that are too few for a batch, and throws at others.
-    // RecordsSnapshotReader wants a header when there is a batch at all; without one it has no
-    // lastContainedLogTimestamp, which every loader asks for: NoSuchElementException.
+    /// Describes how Kafka handles a snapshot without a proper header or footer.
+    // Kafka: FileLogInputStream treats a partial batch as EOF, and throws on other invalid bytes. RecordsSnapshotReader
+    // requires a header if there is any batch. Without one it has no lastContainedLogTimestamp, which every loader asks
+    // for: NoSuchElementException.
     pub(crate) fn loading(&self) -> &'static str {
         match (&self.scan.tail, self.scan.entries.is_empty()) {
             (Tail::Zero | Tail::Other(_), _) if !self.ends.quiet => "stops when it loads the snapshot",
@@ -110,7 +110,7 @@ impl Opened {
         }
     }
 
-    /// That it has no footer, in words.
+    /// Describes a snapshot that has no footer.
     pub(super) fn unfinished(&self) -> &'static str {
         match self.scan.tail {
             _ if self.size == 0 => "the snapshot is empty (0 bytes)",
@@ -122,7 +122,7 @@ impl Opened {
     }
 }
 
-/// Says whether the batches have the epoch of the name, and begin at offset 0.
+/// Checks that the batches start at offset 0 and have the epoch in the file name.
 // Kafka: RecordsSnapshotWriter gives every batch the epoch of the id, and counts offsets from 0.
 fn by_name(file: &Opened, problems: &mut Problems) {
     if let Some(first) = file.scan.entries.first().filter(|e| e.base_offset.0 != 0) {
@@ -154,10 +154,10 @@ fn by_name(file: &Opened, problems: &mut Problems) {
     }
 }
 
-/// What Kafka does at the end of a snapshot that is none.
+/// What Kafka does when a snapshot ends prematurely.
 pub(crate) const TAKES_FOR_END: &str = "silently treats this as the end of the snapshot";
 
-/// What Kafka does at damage in a checkpoint: nothing is cut, and loading stops or ends there.
+/// Adjusts a problem for a snapshot, which Kafka never truncates: loading fails or ends at the damage.
 // Kafka: RecordsIterator and FileLogInputStream.
 fn in_checkpoint(problem: &mut Problem, quiet: bool) {
     let does = match problem.code {
@@ -170,11 +170,11 @@ fn in_checkpoint(problem: &mut Problem, quiet: bool) {
         _ => return,
     };
     problem.kafka = Some(does.to_owned());
-    // What ends a snapshot early costs state.
+    // A snapshot that ends early loses state.
     problem.severity = Severity::Error;
 }
 
-/// Says what is wrong with the segments as one chain.
+/// Checks that the segments are contiguous and match their names.
 pub(crate) fn check_segments(segments: &[Opened], problems: &mut Problems) {
     let misnumbered = follow(segments, problems);
     for file in segments {
@@ -208,10 +208,10 @@ pub(crate) fn check_segments(segments: &[Opened], problems: &mut Problems) {
     }
 }
 
-/// What comes of records that are missing before an empty segment.
+/// What Kafka does when records are missing before an empty segment.
 pub(crate) const HANGS: &str = "opens the log, then hangs waiting for the missing records";
 
-/// Says what the names of newer segments without a record tell: Kafka takes them for the end of the log.
+/// Reports a trailing empty segment whose name disagrees with the records. Kafka takes the log end from that name.
 // Kafka: LocalLog.logEndOffset is that of the newest segment.
 fn ended_by_name(checkpoint: Option<Offset>, segments: &[Opened], problems: &mut Problems) {
     let Some((last, entry)) = segments.iter().rev().find_map(|file| Some((file, file.scan.entries.last()?))) else {
@@ -256,16 +256,16 @@ fn ended_by_name(checkpoint: Option<Offset>, segments: &[Opened], problems: &mut
     } else {
         return;
     };
-    // That it is all zero bytes is the same said twice.
+    // A zero tail in the same file would be a duplicate report.
     problems.retain(|other| other.code != Code::ZeroTail || other.place.file != problem.place.file);
     problems.push(problem);
 }
 
-/// What comes of a snapshot that goes further than a log of a later epoch.
+/// What Kafka does when a snapshot extends past a log that has a later epoch.
 pub(crate) const STANDS_DOWN: &str = "starts with both, and its controller resigns whenever it becomes active";
 
-/// Says how the snapshot and the log fit, and from which offset on the log is applied. `folder`:
-/// whether a whole directory was read, so that what is missing is missing there.
+/// Checks that the snapshot and the log fit together, and returns the first log offset to apply. `folder` is true if a
+/// whole directory was read, so that absent records are really missing.
 pub(crate) fn join(checkpoint: Option<&Opened>, segments: &[Opened], folder: bool, problems: &mut Problems) -> Offset {
     let first = segments.first();
     let start = first.map(|file| match (file.kind, file.scan.entries.first()) {
@@ -287,14 +287,14 @@ pub(crate) fn join(checkpoint: Option<&Opened>, segments: &[Opened], folder: boo
     let Some((last_file, last)) = last else {
         return end;
     };
-    // Kafka: the log ends where the newest segment says, also when that is empty.
+    // Kafka: the newest segment determines the log end, even if it is empty.
     let named = segments.last().and_then(|file| match file.kind {
         FileKind::Segment { base } if folder && file.scan.entries.is_empty() => Some(base),
         _ => None,
     });
     let log_end = last.next_offset().max(named.unwrap_or_default());
     let epoch = file.kind.epoch().unwrap_or(Epoch(-1));
-    // Kafka: LeaderEpochFileCache keeps the latest epoch, also when a batch of an earlier one follows.
+    // Kafka: LeaderEpochFileCache keeps the latest epoch, even if a batch of an earlier one follows.
     let entries = segments.iter().flat_map(|file| &file.scan.entries);
     let counting = entries.filter(|entry| entry.counts());
     let newest = counting.map(|entry| entry.epoch).max().unwrap_or(last.epoch);
@@ -313,7 +313,7 @@ pub(crate) fn join(checkpoint: Option<&Opened>, segments: &[Opened], folder: boo
         let mut problem = Problem::new(Code::SnapshotAhead, Place::file(Arc::clone(&file.path)), summary)
             .against(last_file.place(last), "last batch of the log")
             .kafka(format!("drops the whole log at start and begins a new segment at {end}"));
-        // A follower that has just fetched a snapshot is so for a moment.
+        // This is briefly normal on a follower that has just fetched a snapshot.
         if !gone.is_empty() {
             problem = problem
                 .severity(Severity::Warning)
@@ -364,7 +364,7 @@ pub(crate) fn join(checkpoint: Option<&Opened>, segments: &[Opened], folder: boo
     end
 }
 
-/// Says when a snapshot that ends behind the log is older than the log: it was given the name of another end.
+/// Reports a snapshot that ends past the log but has an older timestamp, which suggests that it was renamed.
 pub(crate) fn misdated(checkpoint: &Opened, segments: &[Opened], source: &Source, problems: &mut Problems) {
     let end = checkpoint.kind.end();
     let contained = checkpoint.ends.header.filter(|time| time.0 > 0);
@@ -378,7 +378,7 @@ pub(crate) fn misdated(checkpoint: &Opened, segments: &[Opened], source: &Source
     let (mut last, mut first) = (None, None);
     for (file, entry) in newest_first {
         let header = entry.header(source.bytes(file.buffer));
-        // Where the log has the last offset of the snapshot, the batch there shows more.
+        // If the log contains the snapshot's last offset, the batch there is better evidence.
         let is_later = |h: &BatchHeader| h.max_timestamp > contained && h.last_offset() < end;
         let Some(header) = header.filter(is_later) else {
             break;
@@ -389,7 +389,7 @@ pub(crate) fn misdated(checkpoint: &Opened, segments: &[Opened], source: &Source
     let (Some((file, entry, last)), Some(first)) = (last, first) else {
         return;
     };
-    // Such a log stays, and that they do not fit is reported already.
+    // Kafka keeps such a log, and the mismatch is already reported.
     if checkpoint.kind.epoch().is_some_and(|epoch| last.epoch > epoch) {
         return;
     }
@@ -414,7 +414,7 @@ pub(crate) fn misdated(checkpoint: &Opened, segments: &[Opened], source: &Source
     );
 }
 
-/// The log begins above 0.
+/// Reports missing history for a log that starts after offset 0.
 fn history(file: &Opened, start: Offset, checkpoint: Option<&Opened>, folder: bool, problems: &mut Problems) {
     let place = Place::file(Arc::clone(&file.path)).at(Position(0)).offset(start);
     let lost = |from: Offset| Lost {

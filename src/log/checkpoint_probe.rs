@@ -1,5 +1,4 @@
-//! A look at both ends of a snapshot that the state does not rest on: whether it can be opened,
-//! begins as a snapshot, and has its footer. Its bytes between are left to `verify`.
+//! A quick check of an unused snapshot: it must be readable and have a header and a footer. `verify` checks the rest.
 
 use super::batch::{BatchHeader, HEADER};
 use super::record::{Frame, Records};
@@ -11,10 +10,10 @@ use crate::problem::{Code, Problem, Severity};
 use crate::source::{Files, Source};
 use std::path::Path;
 
-/// Bytes at the end among which the batch of the footer begins. Kafka's takes 75.
+/// How many trailing bytes to search for the footer batch. Kafka's is 75 bytes.
 const END: u64 = 256;
 
-/// What is wrong at the ends of a snapshot.
+/// Checks the header and footer of a snapshot.
 pub(crate) fn glance(storage: &Files, path: &Path) -> Option<Problem> {
     let tell = |code, place, words: &str| {
         let words = format!("{words}, and is ignored for a newer one");
@@ -23,7 +22,7 @@ pub(crate) fn glance(storage: &Files, path: &Path) -> Option<Problem> {
     let place = Place::file(path);
     let unreadable = |error: std::io::Error| {
         if let Some(denied) = Denied::of(&error, path) {
-            // Nothing rests on it.
+            // The state does not depend on it.
             return Some(Problem::denied(path, &denied).severity(Severity::Info));
         }
         let words = format!("the snapshot cannot be read ({error})");
@@ -31,7 +30,7 @@ pub(crate) fn glance(storage: &Files, path: &Path) -> Option<Problem> {
     };
     let (head, tail, size) = match ends(storage, path) {
         Ok(ends) => ends,
-        // It went meanwhile, as a running node deletes old snapshots.
+        // A running node may have deleted it since the listing.
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return None,
         Err(error) => return unreadable(error),
     };
@@ -52,8 +51,7 @@ fn ends(storage: &Files, path: &Path) -> std::io::Result<(Vec<u8>, Vec<u8>, u64)
     Ok((head, storage.tail(path, END)?, size))
 }
 
-/// Whether a control batch with a right CRC fills the bytes up to their end, and its last record is a
-/// footer.
+/// Whether the bytes end with a control batch that has a valid CRC and a footer as its last record.
 fn ends_with_footer(tail: &[u8]) -> bool {
     (0..tail.len()).any(|at| {
         let whole = tail.get(at..).unwrap_or_default();

@@ -1,7 +1,7 @@
-//! Which snapshot of a directory the state rests on, and why the others are skipped.
+//! Selects the base snapshot of a directory, and records why the others are skipped.
 //!
-//! It is the newest complete one. When that is damaged, an older one may lead to the same state, together
-//! with a log that has all of what is between them; so may the log alone.
+//! The newest complete snapshot is preferred. If it is damaged, an older one plus the log, or the log alone, may give
+//! the same state.
 
 use super::chain::{Opened, check_checkpoint};
 use super::checkpoint_probe::glance;
@@ -18,15 +18,15 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// What the state rests on besides the log.
+/// The selected base snapshot.
 #[derive(Default)]
 pub(super) struct Choice {
     pub(super) checkpoint: Option<Opened>,
-    /// What damage made of the choice, in words.
+    /// Explains how damage affected the choice of snapshot.
     pub(super) words: Option<String>,
 }
 
-/// Chooses among snapshots, the newest first, for these segments.
+/// Selects the base snapshot for these segments.
 pub(super) fn choose(
     reader: &mut Reader<'_>,
     newest_first: &[(Epoch, Offset, PathBuf)],
@@ -70,8 +70,8 @@ pub(super) fn choose(
             } else {
                 "older than the snapshot that is used"
             };
-            // Of those after the earliest one of them may be the newest: it deserves more than a glance,
-            // which whoever opens the log from there gives it.
+            // With `earliest`, this may be the newest snapshot, which needs more than a probe. It is fully checked when
+            // the log is opened from it.
             if !earliest {
                 glance(reader.storage, path).into_iter().for_each(|f| reader.problems.push(f));
             }
@@ -84,7 +84,7 @@ pub(super) fn choose(
             reader.pass(path, "checkpoint", why);
             continue;
         }
-        // Kafka drops such a log at its next start; until then it can be looked at.
+        // Kafka drops such a log at its next start; until then it can be inspected.
         if last.is_some_and(|last| last >= *end)
             && let Some(log_end) = segments.last().and_then(|file| end_of_earlier_log(file, *epoch, *end))
             && (start == Some(Offset(0)) || older_covers(newest_first, *epoch, start))
@@ -97,7 +97,7 @@ pub(super) fn choose(
         let Some(mut opened) = reader.try_read(path, Content::Checkpoint)? else {
             continue;
         };
-        // What an empty file is, only its name shows.
+        // An empty file can only be classified by its name.
         opened.kind = kind;
         if options.at.is_some_and(|at| !at.covers(&opened, last)) {
             reader.pass(path, "checkpoint", IgnoredFile::LATER);
@@ -112,13 +112,13 @@ pub(super) fn choose(
         }
     }
     let mut choice = around_damage(reader, checkpoint, damaged, segments);
-    // Where nothing else shows what was before the log, what is there of the newest of them is shown
-    // rather than nothing. Kafka loads it too: it looks at names alone.
+    // If nothing else covers the start of the log, fall back to the newest incomplete snapshot. Kafka loads it too,
+    // since it only checks names.
     let covers = |file: &Opened| start.is_none_or(|start| file.kind.end() >= Some(start));
     let lacking = start != Some(Offset(0)) && !choice.checkpoint.as_ref().is_some_and(covers);
     let part = |file: &Opened| covers(file) && (segments.is_empty() || file.has_records());
     if lacking && let Some(place) = incomplete.iter().position(part) {
-        // One that lacks only its footer holds more than a newer one that is cut.
+        // One that lacks only its footer contains more than a newer, truncated one.
         let is_cut = |file: &&Opened| file.scan.tail != Tail::None;
         let whole = incomplete.iter().position(|file| file.has_records() && !is_cut(&file));
         let whole = whole.filter(|_| incomplete.get(place).is_some_and(|newest| is_cut(&newest)));
@@ -162,10 +162,10 @@ pub(super) fn choose(
     Ok(choice)
 }
 
-/// What Kafka does with a snapshot of which only the header is there, or the header and a part of a batch.
+/// What Kafka does with a snapshot that has a header but no complete data batch.
 pub(crate) const WITHOUT_LEVEL: &str = "loads what is there, and 4.x then stops: it has no metadata.version";
 
-/// What to do with a snapshot that the log makes up for.
+/// Advice for a bad snapshot that the log can replace.
 const MOVE_AWAY: &str = "move it out of the directory before the node starts: the other files give the same state";
 
 fn name(file: &Opened) -> String {
@@ -173,13 +173,13 @@ fn name(file: &Opened) -> String {
     name.to_string_lossy().into_owned()
 }
 
-/// The end of a log that ends in an epoch before that of a snapshot, and behind its end.
+/// Returns the log end offset if the log extends past the snapshot but ends in an earlier epoch.
 fn end_of_earlier_log(last: &Opened, epoch: Epoch, end: Offset) -> Option<Offset> {
     let entry = last.scan.entries.iter().rev().find(|entry| entry.counts())?;
     Some(entry.next_offset()).filter(|log_end| entry.epoch < epoch && *log_end > end)
 }
 
-/// Says of a snapshot that is not used here what becomes of the log that is.
+/// Warns that Kafka will drop the log because of a snapshot that is not used here.
 fn drops_log(path: &Path, gone: Range<Offset>) -> Problem {
     let last = gone.end.plus(-1);
     let words =
@@ -201,21 +201,19 @@ fn older_covers(all: &[(Epoch, Offset, PathBuf)], epoch: Epoch, start: Option<Of
     all.iter().any(|(other, end, _)| *other < epoch && Some(*end) >= start)
 }
 
-/// Snapshots in the order in which [`Base::Earliest`] wants them: those that cover the beginning of
-/// the log, the oldest first, then the others, the newest first.
+/// Orders snapshots for [`Base::Earliest`]: those that cover the log start, oldest first, then the rest, newest first.
 fn earliest_first(newest_first: &[(Epoch, Offset, PathBuf)], start: Offset) -> Vec<&(Epoch, Offset, PathBuf)> {
     let (covering, others): (Vec<_>, Vec<_>) = newest_first.iter().partition(|(_, end, _)| *end >= start);
     covering.into_iter().rev().chain(others).collect()
 }
 
-/// Whether all that is in a snapshot can be applied.
+/// Whether the entire snapshot can be applied.
 fn is_whole(file: &Opened) -> bool {
     let readable = |entry: &Entry| entry.is_trusted() && !entry.is(Entry::ABSENT);
     file.scan.tail == Tail::None && file.scan.entries.iter().all(readable)
 }
 
-/// Chooses between the first damaged snapshot and what would take its place: a whole one that was met
-/// after it, or the log alone.
+/// Chooses between the first damaged snapshot and its fallback: the next intact candidate, or the log alone.
 fn around_damage(
     reader: &mut Reader<'_>,
     whole: Option<Opened>,
@@ -264,13 +262,12 @@ fn around_damage(
     Choice { checkpoint, words: Some(words) }
 }
 
-/// Whether the log has everything from an offset up to where a snapshot ends, in the history that the
-/// snapshot is of.
+/// Whether the log is contiguous from `from` to the end of snapshot `to`, and has the snapshot's epoch there.
 fn leads(segments: &[Opened], from: Offset, to: &Opened) -> bool {
     let FileKind::Checkpoint { end, epoch } = to.kind else {
         return false;
     };
-    // What format wrote is in no log.
+    // The log cannot replace the bootstrap snapshot.
     if to.kind.is_format_time() {
         return false;
     }

@@ -1,4 +1,4 @@
-//! Decompression of the records of one batch, never beyond a limit.
+//! Size-limited decompression of a batch's records.
 
 use super::batch::Codec;
 use super::lz4::Frame;
@@ -12,11 +12,11 @@ const ZSTD_WINDOW_LOG: u32 = 23;
 /// Why records could not be decompressed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InflateFault {
-    /// They would be more than this many bytes.
+    /// The output would exceed this many bytes.
     TooLarge(u64),
-    /// The codec number represents nothing.
+    /// The codec id is undefined.
     UnknownCodec(u8),
-    /// The decompressor refuses the bytes; its words.
+    /// The decompressor's error message.
     Bad(String),
 }
 
@@ -33,7 +33,7 @@ impl fmt::Display for InflateFault {
 /// Decompresses `bytes` into at most `limit` bytes.
 ///
 /// # Errors
-/// When the bytes are not what the codec makes, or would exceed the limit.
+/// When the input is invalid for the codec, or the output would exceed the limit.
 pub fn inflate(codec: Codec, bytes: &[u8], limit: u64) -> Result<Vec<u8>, InflateFault> {
     match codec {
         Codec::None if bytes.len() as u64 <= limit => Ok(bytes.to_vec()),
@@ -50,8 +50,7 @@ pub fn inflate(codec: Codec, bytes: &[u8], limit: u64) -> Result<Vec<u8>, Inflat
     }
 }
 
-/// Decompresses the beginning of `bytes`: what of it gives at most `limit` bytes, up to where the
-/// decompressor refuses.
+/// Decompresses a prefix of `bytes`, stopping at `limit` bytes of output or at the first error.
 pub(crate) fn inflate_head(codec: Codec, bytes: &[u8], limit: u64) -> Vec<u8> {
     fn head(decoder: impl Read, limit: u64) -> Vec<u8> {
         let mut out = Vec::new();
@@ -83,11 +82,11 @@ fn zstd(bytes: &[u8]) -> io::Result<zstd::stream::read::Decoder<'_, &[u8]>> {
     Ok(decoder)
 }
 
-/// What is kept of a stream before it is known how much there is. Few batches are longer.
+/// How many bytes to buffer before the total size is known. Few batches are larger.
 const AT_ONCE: u64 = 1 << 20;
 
-/// Reads a stream that can be begun again. Of one that gives too much next to nothing is kept, and a long
-/// one takes what it holds and no more, which a vector that grows would exceed.
+/// Reads a restartable stream. A long stream is measured first and then read again, so an oversized one uses little
+/// memory and any other gets an exact allocation.
 fn read<R: Read>(begin: impl Fn() -> io::Result<R>, limit: u64) -> Result<Vec<u8>, InflateFault> {
     let beyond = limit.saturating_add(1);
     let mut stream = begin().map_err(bad)?.take(beyond);
@@ -113,8 +112,7 @@ const XERIAL_MAGIC: [u8; 8] = [0x82, b'S', b'N', b'A', b'P', b'P', b'Y', 0];
 /// The magic, the version and the oldest version that can read it.
 const XERIAL_HEADER: usize = 16;
 
-// Kafka: SnappyInputStream of snappy-java takes bytes without the framing for one raw block, and
-// streams one after another for one stream.
+// Kafka: SnappyInputStream of snappy-java treats unframed input as one raw block, and concatenated streams as one.
 fn snappy(bytes: &[u8], limit: u64, out: &mut Vec<u8>) -> Result<(), InflateFault> {
     if !bytes.starts_with(&XERIAL_MAGIC) {
         return snappy_block(bytes, limit, out);
@@ -137,7 +135,7 @@ fn snappy_block(block: &[u8], limit: u64, out: &mut Vec<u8>) -> Result<(), Infla
     if (out.len() as u64).saturating_add(length as u64) > limit {
         return Err(InflateFault::TooLarge(limit));
     }
-    // Three bytes of a block give 64 at most, so a greater claim is a lie that must not allocate.
+    // Three bytes expand to at most 64, so reject a larger declared length before allocating.
     if length > block.len().saturating_mul(32) {
         return Err(InflateFault::Bad(format!("{length} bytes declared by {}", block.len())));
     }

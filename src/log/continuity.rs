@@ -1,7 +1,7 @@
-//! Batch after batch over the files of one log: offsets that follow each other, epochs that do not fall.
+//! Checks that offsets are contiguous and epochs never decrease across the files of a log.
 //!
-//! No CRC covers the base offset, the epoch, the length and the magic of a batch, and one whose CRC is
-//! wrong may lie about the rest. So its neighbours decide what it held and which of them is wrong.
+//! The CRC does not cover a batch's base offset, epoch, length or magic, and a bad CRC makes the other fields
+//! unreliable. Neighboring batches are therefore used to infer what a batch contained and which one is wrong.
 
 use super::FileKind;
 use super::chain::Opened;
@@ -16,48 +16,48 @@ use std::path::Path;
 /// A batch of a file.
 type At<'a> = (&'a Opened, &'a Entry);
 
-/// Where the walk is.
+/// State carried from one batch to the next.
 #[derive(Default)]
 struct Walk<'a> {
     /// The offset that should come next, when that is known.
     next: Option<Offset>,
-    /// That of the batch before.
+    /// The previous batch's epoch.
     epoch: Option<Epoch>,
-    /// The batch with which it began, and the epoch before it.
+    /// The batch at which the epoch last increased, and the epoch before it.
     risen: Option<(At<'a>, Epoch)>,
-    /// A problem that explains why offsets are missing; it takes them up when the next batch is met.
+    /// A pending problem that explains missing offsets. The next batch determines their range.
     hole: Option<Problem>,
-    /// A batch that does not begin where it should: the next one shows whether only its number is wrong.
+    /// A batch at an unexpected offset. The next batch shows whether only its base offset is wrong.
     astray: Option<Astray<'a>>,
-    /// A batch that cannot be trusted and begins where it should: the next one shows what it held.
+    /// An untrusted batch at the expected offset. The next batch shows which offsets it contained.
     doubtful: Option<At<'a>>,
-    /// What such batches held, by file and place.
+    /// The inferred offset ranges of untrusted batches, by file and position.
     held: BTreeMap<(&'a Path, Position), (Offset, Offset)>,
-    /// Files whose first batch has a wrong number.
+    /// Files whose first batch has a wrong base offset.
     misnumbered: BTreeSet<&'a Path>,
 }
 
-/// A batch that does not begin where it should.
+/// A batch at an unexpected offset.
 struct Astray<'a> {
     at: At<'a>,
     due: Offset,
-    /// What that is unless its neighbours show that only its number is wrong.
+    /// The problem to report, unless its neighbors show that only its base offset is wrong.
     problem: Option<Problem>,
 }
 
-/// Tells what is wrong from batch to batch; returns the files whose first batch has a wrong number.
+/// Reports continuity problems. Returns the files whose first batch has a wrong base offset.
 pub(super) fn follow<'a>(files: &'a [Opened], problems: &mut Problems) -> BTreeSet<&'a Path> {
     follow_on(None, files, problems)
 }
 
-/// The same of files that continue after this batch.
+/// Like [`follow()`], for files that continue from the batch `after`.
 pub(super) fn follow_on<'a>(after: Option<&Entry>, files: &'a [Opened], problems: &mut Problems) -> BTreeSet<&'a Path> {
     let after = after.filter(|entry| entry.is_trusted());
     let mut walk =
         Walk { next: after.map(Entry::next_offset), epoch: after.map(|entry| entry.epoch), ..Walk::default() };
     for (place, file) in files.iter().enumerate() {
         problems.extend(file.scan.problems.clone());
-        // Those behind a hole are reported by the problem of the hole.
+        // Batches found after damage are covered by the problem for that damage.
         let reached = file.scan.entries.iter();
         for entry in reached.take_while(|e| !e.is(Entry::OFFERED)) {
             walk.step((file, entry), problems);
@@ -89,7 +89,7 @@ pub(super) fn follow_on<'a>(after: Option<&Entry>, files: &'a [Opened], problems
     walk.misnumbered
 }
 
-/// Offsets that are lost: from the first on, up to the one before `end`.
+/// The loss of offsets `first..end`.
 fn lost(first: Offset, end: Offset) -> Lost {
     Lost {
         records: u64::try_from(end.0.saturating_sub(first.0)).ok(),
@@ -98,12 +98,12 @@ fn lost(first: Offset, end: Offset) -> Lost {
     }
 }
 
-/// What Kafka does with a batch that begins before its segment or too far behind it.
+/// What Kafka does with a batch that is before its segment's base offset or too far past it.
 // Kafka: LogSegment.recover throws there, and LogLoader splits a segment only when its last offset is too great.
 pub(crate) const REFUSES: &str = "refuses to start: the offset is too far from those of its segment";
 
 impl<'a> Walk<'a> {
-    /// How many batches are remembered for what their neighbours say of them.
+    /// Maximum number of entries in `held`.
     const HELD: usize = Problems::KEPT as usize;
 
     fn step(&mut self, (file, entry): At<'a>, problems: &mut Problems) {
@@ -127,7 +127,7 @@ impl<'a> Walk<'a> {
         self.epoch((file, entry), problems);
     }
 
-    /// Whether the batch before has only a wrong number: this one continues where it should have ended.
+    /// Resolves a pending `astray` batch: only its base offset is wrong if `entry` starts where it should have ended.
     fn number(&mut self, entry: &Entry, problems: &mut Problems) {
         let Some(Astray { at, due, problem }) = self.astray.take() else {
             return;
@@ -158,7 +158,7 @@ impl<'a> Walk<'a> {
         );
     }
 
-    /// Remembers what a batch held that cannot be trusted itself.
+    /// Records the offset range of the preceding untrusted batch.
     fn hold(&mut self, entry: &Entry) {
         let Some((file, doubtful)) = self.doubtful.take() else {
             return;
@@ -170,7 +170,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Gives the problem for a batch that cannot be trusted the loss that its neighbours tell.
+    /// Sets the loss reported for an untrusted batch to the range inferred from its neighbors.
     fn correct(&self, problem: &mut Problem) {
         if !matches!(problem.code, Code::CrcMismatch | Code::UnsupportedMagic) {
             return;
@@ -182,12 +182,12 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Whether a batch begins where another offset is due. A hole before it takes up what is missing.
+    /// Detects a batch at an unexpected offset. Missing offsets are attributed to preceding damage, if any.
     fn astray(&mut self, at: At<'a>) -> Option<Astray<'a>> {
         let (file, entry) = at;
         let base = entry.base_offset;
         let Some(next) = self.next else {
-            // Only the name of the file shows; that it differs has a problem of its own.
+            // Only the file name gives an expected offset, and a name mismatch is reported separately.
             let first = file.scan.entries.first();
             let first = first.is_some_and(|first| std::ptr::eq(first, entry));
             return match file.kind {
@@ -232,7 +232,7 @@ impl<'a> Walk<'a> {
         Some(Astray { at, due: next, problem: Some(problem.values(next.0.to_string(), base.0.to_string())) })
     }
 
-    /// Whether the epoch falls. When it falls to what it was before one batch, that one is wrong.
+    /// Reports a decreasing epoch. If it rose for just one batch, that batch is blamed.
     fn epoch(&mut self, at: At<'a>, problems: &mut Problems) {
         let (file, entry) = at;
         let epoch = entry.epoch;
@@ -245,7 +245,7 @@ impl<'a> Walk<'a> {
         if epoch >= last {
             return;
         }
-        // An epoch begins with a control batch, that of its leader.
+        // An epoch begins with its leader's control batch.
         let odd = self.risen.take().filter(|((_, risen), before)| {
             *before == epoch && !risen.is(Entry::CONTROL) && risen.next_offset() == entry.base_offset
         });

@@ -1,5 +1,4 @@
-//! A directory as one state, made of its segments and of the snapshot that [`choice`](super::choice) finds;
-//! or one file by itself.
+//! Opens a single file, or a directory's segments together with the snapshot that [`choose`] selects.
 
 use super::chain::{Opened, check_checkpoint, check_segments, join, misdated};
 use super::checkpoint_selection::choose;
@@ -23,17 +22,17 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// How often a listing is taken when files vanish between it and their opening.
+/// How many times to list a directory when files vanish before they can be opened.
 const TRIES: u32 = 3;
 
-/// Opens whatever a path is.
+/// Opens a file, directory or archive.
 pub(crate) fn open(path: &Path, options: &Options) -> Result<Log> {
     let storage = options.storage(path)?;
     open_in(&storage, path, options).map_err(|error| {
         let problems = storage.problems(path);
         let damage = problems.kept().iter().find(|f| f.severity == Severity::Error);
         match damage {
-            // What was to be found may be in the part that is lost.
+            // The log may be in the damaged part of the archive.
             Some(damage) => {
                 let hint = format!("{}; the log may be in what is missing", damage.summary);
                 error.with_hint(hint)
@@ -87,7 +86,7 @@ fn open_in(storage: &Files, path: &Path, options: &Options) -> Result<Log> {
     }
 }
 
-/// The metadata directory that had a log and has none now, as the small files in it show.
+/// Finds a metadata directory whose name or side files show that it once had a log.
 // Kafka: KafkaRaftLog.createLog makes a segment before quorum-state is written.
 fn without_log(storage: &Files, path: &Path) -> Option<PathBuf> {
     let had_log = |folder: &PathBuf| {
@@ -100,7 +99,7 @@ fn without_log(storage: &Files, path: &Path) -> Option<PathBuf> {
     })
 }
 
-/// Opens what a directory has instead of a metadata directory: in an archive the one file with metadata.
+/// Fallback when there is no metadata directory: opens an archive's only metadata file.
 fn open_only_file(path: &Path, storage: &Files, options: &Options) -> Result<Log> {
     let Some(archive) = storage.archive() else {
         return Err(Error::new(ErrorKind::NoMetadata, Place::file(path)));
@@ -128,13 +127,13 @@ fn open_only_file(path: &Path, storage: &Files, options: &Options) -> Result<Log
     }
 }
 
-/// What to do where a moment is asked for that the files do not tell wholly.
+/// Advice for when the state at the requested offset or time is incomplete.
 const LATER: &str = "choose a later time or offset: the files do not have the full state at this one";
 
-/// What Kafka does with a segment that is none.
+/// What Kafka does with a file that is named like a segment but is not one.
 const CUTS_TO_NOTHING: &str = "truncates the whole segment at start and deletes all later segments";
 
-/// What opening collects besides the files.
+/// State accumulated while opening a log.
 pub(super) struct Reader<'a> {
     pub(super) options: &'a Options,
     pub(super) storage: &'a Files,
@@ -142,11 +141,11 @@ pub(super) struct Reader<'a> {
     limits: Limits,
     pub(super) problems: Problems,
     passed_over: Vec<IgnoredFile>,
-    /// What damage made of the choice of a snapshot, in words.
+    /// Explains how damage affected the choice of snapshot.
     base_words: Option<String>,
-    /// What else the directory has of a log.
+    /// Other evidence of a log in the directory.
     traces: Traces,
-    /// Whether the file that is read next may be written to meanwhile.
+    /// Whether the next file may grow while it is read.
     grows: bool,
 }
 
@@ -166,7 +165,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads one file and shows what it is.
+    /// Reads and classifies one file.
     fn read(&mut self, path: &Path) -> Result<(Content, Opened)> {
         let path: Arc<Path> = path.into();
         let opening = self.options.opening;
@@ -200,7 +199,7 @@ impl<'a> Reader<'a> {
         Ok((content, Opened { path, kind, buffer, size, scan, ends }))
     }
 
-    /// Reads one file of a directory; nothing when it is something else or cannot be read.
+    /// Reads one file of a directory. Returns `None` if it has unexpected content or is unreadable.
     pub(super) fn try_read(&mut self, path: &Path, want: Content) -> Result<Option<Opened>> {
         let what = if want == Content::Checkpoint { "checkpoint" } else { "segment" };
         match self.read(path) {
@@ -235,9 +234,9 @@ impl<'a> Reader<'a> {
                 self.pass(path, what, &words);
                 Ok(None)
             }
-            // A link to nowhere is still in the listing, and would be the next time.
+            // Do not retry for a dangling symlink: it would be listed again.
             Err(error) if vanished(&error) && self.storage.is_gone(path) => Err(error),
-            // Without it a state would look true and be wrong.
+            // Skipping the file would give a plausible but wrong state.
             Err(error) if error.denied().is_some() => Err(error),
             Err(error) => {
                 let why = error_words(&error);
@@ -255,7 +254,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Whether a file that was just read has the name of a segment, and is none that Kafka keeps.
+    /// Whether the file just read is an invalid segment that Kafka would truncate entirely.
     fn found_none(&self, path: &Path) -> bool {
         let last = self.problems.kept().last();
         last.is_some_and(|problem| {
@@ -292,7 +291,7 @@ impl<'a> Reader<'a> {
         self.may_be_revived(&mut problems);
         self.loads_by_name(&mut problems);
         if self.options.at.is_some() {
-            // What is missing before an earlier moment hinders no start.
+            // Records missing before a historical state do not prevent Kafka from starting.
             problems.edit(|problem| {
                 if problem.code == Code::StateBeforeUnknown {
                     (problem.kafka, problem.steps) = (None, vec![Step { when: None, what: LATER.to_owned() }]);
@@ -316,7 +315,7 @@ impl<'a> Reader<'a> {
         let batches = checkpoint.iter().chain(&segments).map(|opened| opened.scan.entries.len());
         let mut entries = Vec::with_capacity(batches.fold(0, usize::saturating_add));
         let mut owners = Vec::new();
-        // The table of each file goes as soon as it is entered: a log of tiny batches has large ones.
+        // Drop each file's table once it is merged: tiny batches make for large tables.
         for opened in checkpoint.into_iter().chain(segments) {
             let batches = enter(&opened, files.len(), 0, &mut entries, &mut owners);
             owners.push((opened.buffer, Owner::File(files.len())));
@@ -349,8 +348,7 @@ impl<'a> Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// The name of the newest snapshot that is marked for deletion and still shows the state at an offset or
-    /// after it.
+    /// The name of the newest `.deleted` snapshot that ends at or after `start`.
     pub(super) fn deleted_checkpoint(&self, start: Offset) -> Option<&str> {
         let deleted = self.passed_over.iter().filter_map(|passed| {
             let name = passed.path.file_name()?.to_str()?;
@@ -362,7 +360,7 @@ impl Reader<'_> {
         deleted.max().map(|(.., name)| name)
     }
 
-    /// Names a snapshot that may tell what is missing before the log.
+    /// Suggests a `.deleted` snapshot that may contain the state missing before the log.
     fn may_be_revived(&self, problems: &mut Problems) {
         problems.edit(|problem| {
             let start = problem.place.offset;
@@ -373,8 +371,8 @@ impl Reader<'_> {
         });
     }
 
-    /// Corrects that Kafka refuses a log without a snapshot, where one has a name that will do.
-    // Kafka: KafkaRaftLog.createLog looks at names; what is in the file comes later.
+    /// Corrects the "refuses to start" prediction if an ignored snapshot's name covers the log start.
+    // Kafka: KafkaRaftLog.createLog checks only names; the contents are read later.
     fn loads_by_name(&self, problems: &mut Problems) {
         let passed = self.passed_over.iter();
         let ends = passed.filter_map(|p| FileKind::of_finished_checkpoint(&p.path)?.end());
@@ -388,8 +386,8 @@ impl Reader<'_> {
     }
 }
 
-/// Leaves out batches that claim offsets behind the snapshot, in segments that end before it.
-// Kafka: the log is read from the segment on that has the first offset after the snapshot, by its name.
+/// Excludes batches that claim offsets past the snapshot but are in segments that it covers.
+// Kafka: reading starts at the segment whose name covers the first offset after the snapshot.
 fn never_read(segments: &mut [Opened], apply_from: Offset) {
     let later = segments.iter().skip(1).map(|file| file.kind);
     let covered = later.take_while(|kind| matches!(kind, FileKind::Segment { base } if *base <= apply_from)).count();
@@ -407,7 +405,7 @@ pub(super) fn revive(name: &str) -> String {
     format!("{name} may have it: in a copy of the directory remove .deleted from its name")
 }
 
-/// The last offset of the state at a moment.
+/// Resolves `at` to the last offset to apply.
 fn reached(
     at: Moment,
     path: &Path,
@@ -430,7 +428,7 @@ fn reached(
     Ok(last.or(earliest).unwrap_or(Offset(-1)))
 }
 
-/// Enters the batches of a file into the table, which has so many `before` these; the places of them.
+/// Appends a file's batches to `entries` and returns their table indexes. `before` is the index of `entries[0]`.
 pub(super) fn enter(
     opened: &Opened,
     file: usize,
@@ -540,7 +538,7 @@ fn read_folder(path: &Path, folder: &Path, storage: &Files, options: &Options) -
     reader.finish(path, Some(folder), checkpoint, segments, cut)
 }
 
-/// Why a directory whose names promised a state holds none.
+/// The error for a directory in which no segment or snapshot is usable.
 fn nothing_left(folder: &Path, reader: &Reader<'_>, before: usize) -> Error {
     let reasons = reader.passed_over.get(before..).unwrap_or_default();
     if !reasons.is_empty() && reasons.iter().all(|p| p.why == TOPIC_DATA) {
@@ -561,7 +559,7 @@ fn nothing_left(folder: &Path, reader: &Reader<'_>, before: usize) -> Error {
     }
 }
 
-/// Reads the beginning of a file and shows what it is.
+/// Classifies a file by its first bytes.
 pub(crate) fn peek(storage: &Files, path: &Path) -> Result<Content> {
     /// Enough for the first batches of any log.
     const PEEKED: u64 = 256 << 10;

@@ -1,5 +1,5 @@
-//! What compressed batches may expand to: each by itself, and all together in proportion to the bytes
-//! that they take on disk, so that no small file fills the memory.
+//! Decompression limits, per batch and in total. The total scales with the size on disk, so a small file cannot exhaust
+//! memory.
 
 use super::Options;
 use super::batch::{CRC_FROM, Codec, HEADER};
@@ -15,37 +15,36 @@ use std::sync::Arc;
 /// How much may still be decompressed.
 #[derive(Clone, Debug)]
 pub(crate) struct Limits {
-    /// Bytes of one batch.
+    /// Maximum decompressed bytes per batch.
     batch: u64,
-    /// Cost that is still allowed, and what was taken of it.
+    /// The memory budget and the share of it in use.
     lease: Arc<Lease>,
-    /// Whether the budget follows from the size of an archive, so that nothing more is to be allowed.
+    /// Whether the budget was derived from an archive's size and must not grow.
     fixed: bool,
-    /// Whether the file itself is expanded, so that all that is read of it costs.
+    /// Whether the file itself was decompressed, so that all its contents are charged to the budget.
     packed: bool,
-    /// Bytes on disk of the compressed batches met so far.
+    /// On-disk bytes of the compressed batches seen so far.
     met: u64,
-    /// How many were refused after work on them.
+    /// The number of batches rejected after a decompression attempt.
     refused: u32,
 }
 
-/// Bytes on disk of compressed batches that [`Options::max_expanded`] represents: 1 MiB.
+/// The compressed bytes that [`Options::max_expanded`] covers: 1 MiB.
 const AT_FIRST: u64 = 1 << 20;
-/// What each compressed byte beyond those allows. Metadata compresses to a tenth or so, and a record of
-/// a hundred bytes costs some seven hundred.
+/// Budget added per further compressed byte. Metadata compresses about tenfold, and a 100-byte record costs about 700.
 const EACH_BYTE: u64 = 128;
-/// What a record costs besides its bytes: the greatest part of an image that the smallest record makes. Of a
-/// longer one names are copied, into the image and again into what is listed.
+/// Minimum cost of a record beyond its bytes: the most image memory that the smallest record can need. Longer records
+/// cost more because their names are copied into the image and again into listings.
 const EACH_RECORD: u64 = 1000;
 /// What a batch costs in the table of all batches.
 const EACH_BATCH: u64 = size_of::<Entry>() as u64 * 2;
-/// What a file costs besides its batches: its tables, and what is found wrong with it.
+/// Fixed cost of a file: its tables and problems.
 const EACH_FILE: u64 = 4 << 10;
-/// The least bytes of a record's frame.
+/// Minimum size of a record frame, in bytes.
 const LEAST_RECORD: u64 = 7;
-/// How many batches may be refused before work on more of them is bounded by their size.
+/// After this many rejected batches, further ones are limited by [`RATIO`].
 const REFUSED: u32 = 8;
-/// The bytes that one byte may then expand to.
+/// Maximum expansion ratio after [`REFUSED`] rejections.
 const RATIO: u64 = 64;
 
 impl Limits {
@@ -60,7 +59,7 @@ impl Limits {
         }
     }
 
-    /// For a look at some bytes: no batch may expand beyond so many.
+    /// Limits for probing a file: no batch may expand beyond `bytes`.
     pub(crate) fn of_a_look(bytes: u64) -> Self {
         let options = Options::default();
         Self {
@@ -73,24 +72,23 @@ impl Limits {
         }
     }
 
-    /// Whether the file that is read next takes more in memory than on the disk.
+    /// Sets whether the next file is larger in memory than on disk.
     pub(crate) fn packed(&mut self, packed: bool) {
         self.packed = packed;
     }
 
-    /// What was taken, to be held as long as it is in use.
+    /// Returns the lease, which must be held while the memory is in use.
     pub(crate) fn into_lease(self) -> Arc<Lease> {
         self.lease
     }
 
-    /// Takes what the file that is read next costs by itself, when it is expanded; false when that is more
-    /// than is left.
+    /// Charges the fixed cost of the next file if it was decompressed. Returns false if over budget.
     pub(super) fn take_file(&self) -> bool {
         !self.packed || self.lease.take(EACH_FILE)
     }
 
-    /// Takes what a batch of an expanded file costs that is not compressed itself; false when that is
-    /// more than is left. `records`: how many of its records become something, and their bytes.
+    /// Charges for an uncompressed batch in a decompressed file. Returns false if over budget. `records` gives the
+    /// count and bytes of the records that add to the image.
     pub(super) fn take_plain(&self, records: impl FnOnce() -> (u64, u64)) -> bool {
         if !self.packed {
             return true;
@@ -99,7 +97,7 @@ impl Limits {
         self.lease.take(EACH_BATCH.saturating_add(image(count, bytes)))
     }
 
-    /// How far a batch with so many bytes of records on disk may expand.
+    /// Returns the decompression limit for a batch with `bytes` of compressed records.
     fn allow(&mut self, bytes: u64) -> u64 {
         let before = self.met.max(AT_FIRST);
         self.met = self.met.saturating_add(bytes);
@@ -114,7 +112,7 @@ impl Limits {
         limit.min(bytes.saturating_mul(RATIO))
     }
 
-    /// Takes what expanded records cost; false when that is more than is left.
+    /// Charges for decompressed records. Returns false if over budget.
     fn take(&mut self, bytes: u64, announced: i32) -> bool {
         let records = u64::try_from(announced).unwrap_or(0);
         let records = records.min(bytes.checked_div(LEAST_RECORD).unwrap_or(0));
@@ -122,7 +120,7 @@ impl Limits {
     }
 }
 
-/// What so many records of so many bytes may take in an image.
+/// Estimates the image memory that these records may need.
 fn image(records: u64, bytes: u64) -> u64 {
     let copied = bytes.saturating_mul(2);
     records.saturating_mul(EACH_RECORD).max(copied)
@@ -160,7 +158,7 @@ pub(super) fn expand(
     };
     limits.refused = limits.refused.saturating_add(1);
     entry.flags |= Entry::ABSENT;
-    // A batch with a bad CRC has its problem.
+    // A bad CRC is already reported.
     if entry.is_trusted() {
         let lost = Lost {
             records: u64::try_from(announced).ok(),

@@ -1,4 +1,4 @@
-//! One file that was read, and what its name says.
+//! Segment and snapshot files, and the parsing of their names.
 
 use crate::ids::{Epoch, Offset, Position, Timestamp};
 use crate::source::BufferId;
@@ -10,7 +10,7 @@ use std::sync::Arc;
 pub enum FileKind {
     /// A segment of the log.
     Segment {
-        /// Its base offset: from the name, or of its first batch when the name shows none.
+        /// From the file name, or from the first batch if the name has no offset.
         base: Offset,
     },
     /// A snapshot.
@@ -22,7 +22,7 @@ pub enum FileKind {
     },
     /// `bootstrap.checkpoint`: what `format` wrote for the first leader.
     Bootstrap,
-    /// A snapshot whose name does not tell where it ends.
+    /// A snapshot whose name has no end offset.
     UnnamedCheckpoint {
         /// The epoch of its batches.
         epoch: Epoch,
@@ -30,13 +30,13 @@ pub enum FileKind {
 }
 
 impl FileKind {
-    /// Of a snapshot that was written to its end, going by its name; of other files none.
+    /// Parses the name of a finished snapshot; `None` for other files.
     pub(crate) fn of_finished_checkpoint(path: &Path) -> Option<Self> {
         let name = path.file_name()?.to_string_lossy();
         Self::of_name(&name).filter(|kind| kind.is_checkpoint() && name.ends_with(".checkpoint"))
     }
 
-    /// What the name alone says; also of `.deleted` and `.part` files.
+    /// Parses a file name, including `.deleted` and `.part` names.
     // Kafka: Snapshots.parse, LogFileUtils.
     pub fn of_name(name: &str) -> Option<Self> {
         if name == "bootstrap.checkpoint" {
@@ -77,8 +77,7 @@ impl FileKind {
         }
     }
 
-    /// Whether Kafka can find a batch by its last offset in a file of this kind: in a segment it has to appear within
-    /// 2^31 of the name.
+    /// Whether Kafka can index a batch with this last offset. In a segment it must be 0 to 2^31-1 past the base offset.
     // Kafka: LogSegment.ensureOffsetInRange.
     pub fn can_hold(self, offset: Offset) -> bool {
         let Self::Segment { base } = self else {
@@ -101,7 +100,6 @@ fn digits(text: &str, count: usize) -> Option<(i64, &str)> {
     Some((number.parse().ok()?, rest))
 }
 
-/// One file that was read.
 #[derive(Clone, Debug)]
 pub struct LogFile {
     pub(crate) path: Arc<Path>,
@@ -116,7 +114,7 @@ pub struct LogFile {
 }
 
 impl LogFile {
-    /// Where it is, as it was found from the path that was given.
+    /// The file's path, derived from the path that was opened.
     pub fn path(&self) -> &Arc<Path> {
         &self.path
     }
@@ -125,7 +123,7 @@ impl LogFile {
         self.kind
     }
 
-    /// Its bytes.
+    /// Size in bytes.
     pub fn size(&self) -> u64 {
         self.size
     }
@@ -135,13 +133,12 @@ impl LogFile {
         self.buffer
     }
 
-    /// Its batches, as places in the batch table.
+    /// Its index range in the batch table.
     pub fn batches(&self) -> std::ops::Range<usize> {
         self.batches.clone()
     }
 
-    /// The byte after its last batch. What follows up to the size is a tail that holds none, or
-    /// none that trusted lengths lead to.
+    /// The position after its last batch. The rest of the file has no batch reachable through trusted lengths.
     pub fn read_to(&self) -> Position {
         self.read_to
     }

@@ -1,8 +1,7 @@
-//! Following a log that a node writes: what came since is read behind what is there.
+//! Follows a live log by reading what was appended since the last poll.
 //!
-//! The directory is looked at when someone asks, and nothing waits or listens here: a metadata log grows
-//! twice a second when nothing happens, so that being woken for each change saves no look, and file
-//! systems of networks and containers wake nobody.
+//! The caller polls; nothing here waits or watches. Even an idle metadata log grows twice a second, so notifications
+//! would save no work, and network and container file systems do not deliver them.
 
 use super::batch::HEADER;
 use super::chain::Opened;
@@ -22,53 +21,51 @@ use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// How often a directory is looked at again when its files change meanwhile.
+/// Attempts per poll when files vanish while they are read.
 const TRIES: u32 = 3;
 
-/// Reads what a log grew by since it was opened with [`Options::follow`], or since the last time.
+/// Incrementally reads a log that was opened with [`Options::follow`].
 #[derive(Debug)]
 pub struct Follower {
     options: Options,
     limits: Limits,
-    /// Where the last batch was whole and its CRC wrong.
+    /// The position of a final batch that was complete but failed its CRC.
     doubted: Option<Position>,
 }
 
-/// What came since a log was read.
+/// What changed since a log was read.
 #[derive(Debug)]
 pub enum News {
-    /// The log is longer, or snapshots were taken. It has all that the one before has, in the same places:
-    /// handles into that one lead to the same records in this one.
+    /// The log grew, or snapshots were taken. Handles into the previous log remain valid in this one.
     More(Log),
-    /// What was read is not what is there now: the node cut its log, or has another in its place, as after
-    /// fetching a snapshot; or the log got its first data. It was opened again, and handles into the one
-    /// before mean nothing in it.
+    /// The log was reopened because it was truncated, was replaced (as after fetching a snapshot), or got its first
+    /// data. Handles into the previous log are invalid.
     Other(Log, Diverged),
 }
 
-/// Where a log and the one that is in its place now part.
+/// Where a log and its replacement diverge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Diverged {
-    /// Where the one before ended.
+    /// The end offset of the previous log.
     pub ended: Offset,
-    /// What was before this offset is the same in both.
+    /// The logs are identical before this offset.
     pub at: Offset,
-    /// The first offset of the new one, when that is later: what was between is in a snapshot alone.
+    /// The new log's first offset, if later than `at`. The offsets in between are only in a snapshot.
     pub begins: Option<Offset>,
 }
 
 impl Diverged {
-    /// Whether something of the one before is not in the new one, or the new one does not continue from it.
+    /// Whether the new log lacks records of the previous one, or does not continue from it.
     pub fn is_loss(&self) -> bool {
         self.at < self.ended || self.begins.is_some()
     }
 }
 
 impl Follower {
-    /// A follower of a log that was opened with these options.
+    /// Creates a follower for a log that was opened with `options`.
     ///
     /// # Errors
-    /// When it cannot grow: it is a snapshot, is in an archive, or was opened for one moment.
+    /// When the log cannot grow: it is a snapshot, is in an archive, or was opened at a fixed offset or time.
     pub fn new(log: &Log, options: &Options) -> Result<Self> {
         let cannot = |what: &str| {
             let kind = ErrorKind::Usage(format!("{what}, so it cannot be followed"));
@@ -86,11 +83,10 @@ impl Follower {
         Ok(Self { options: options.clone(), limits: Limits::new(log.storage(), options), doubted: None })
     }
 
-    /// Looks once what came since this log was read, and does not wait for anything. A batch that is not
-    /// whole yet has not come.
+    /// Polls once for changes, without waiting. Ignores a partially written batch.
     ///
     /// # Errors
-    /// When the operating system refuses, or the directory is gone.
+    /// On an I/O error, or when the directory no longer exists.
     pub fn look(&mut self, log: &Log) -> Result<Option<News>> {
         for _ in 0..TRIES {
             match self.look_once(log) {
@@ -98,7 +94,7 @@ impl Follower {
                 result => return result,
             }
         }
-        // The node is changing the directory. It will have done the next time.
+        // The node is changing the directory. Try again at the next poll.
         Ok(None)
     }
 
@@ -145,7 +141,7 @@ impl Follower {
         Ok(Some(News::More(log.grown(&pieces, cut, checkpoints))))
     }
 
-    /// Opens the log again, and shows what it has of the one before.
+    /// Reopens the log and finds where it diverges from `before`.
     fn again(&mut self, before: &Log) -> Result<News> {
         let log = Log::open(before.path(), &self.options)?;
         self.limits = Limits::new(log.storage(), &self.options);
@@ -155,18 +151,18 @@ impl Follower {
             _ => None,
         });
         let end = before.end().unwrap_or(Offset(0));
-        // Without a batch in common a snapshot represents what was before its first one.
+        // With no batch in common, a snapshot covers everything before the new log's start.
         let at = common_end(before, &log).unwrap_or(begins.map_or(end, |begins| begins.min(end)));
         let begins = begins.filter(|begins| *begins > at);
         let parted = Diverged { ended: end, at, begins };
         Ok(News::Other(log, parted))
     }
 
-    /// Reads what a file has behind the bytes that were read. `closed`: whether it will not grow any more.
+    /// Reads the bytes appended to a file. `closed` means that it will not grow any more.
     fn read_on(&mut self, log: &Log, file: &LogFile, closed: bool) -> std::result::Result<Option<Opened>, Lost> {
         let refused = |error: io::Error| match error.kind() {
             io::ErrorKind::NotFound => Lost::Gone,
-            // More came than there were addresses for.
+            // The file outgrew the reserved address space.
             io::ErrorKind::StorageFull => Lost::Other,
             _ => Lost::Error(Error::io(error, &file.path)),
         };
@@ -177,7 +173,7 @@ impl Follower {
             return Err(Lost::Other);
         }
         if let Some(last) = last {
-            // A log that was cut and written on can have any length.
+            // A log that was truncated and then appended to can have any length, so compare the last header.
             let start = SeekFrom::Start(last.position().0);
             opened.seek(start).map_err(refused)?;
             let mut header = Vec::new();
@@ -187,7 +183,7 @@ impl Follower {
                 return Err(Lost::Other);
             }
         }
-        // Behind damage no length leads to what comes.
+        // After damage, new batches cannot be reached by following lengths.
         if size == file.size || file.read_to.0 < file.size {
             return Ok(None);
         }
@@ -231,15 +227,15 @@ impl Follower {
     }
 }
 
-/// Why a file cannot be read on.
+/// Why reading a file cannot resume.
 enum Lost {
     Gone,
-    /// It does not hold what was read.
+    /// It must be reopened: its contents changed or it outgrew its buffer.
     Other,
     Error(Error),
 }
 
-/// Opens a segment that may grow: what is not whole yet is left out.
+/// Opens a segment that may grow, leaving out a partially written batch.
 pub(super) fn open(source: &Source, path: &Path) -> Result<BufferId> {
     let refused = |error| Error::io(error, path);
     let mut file = File::open(path).map_err(refused)?;
@@ -250,8 +246,8 @@ pub(super) fn open(source: &Source, path: &Path) -> Result<BufferId> {
     Ok(buffer)
 }
 
-/// Adds the bytes of a file from one place up to another to its buffer, and returns how many they are:
-/// whole batches, or all there are when none may be `doubted`.
+/// Appends bytes `from..to` of a file to its buffer and returns the number added. Adds only complete batches, unless
+/// `doubted` is `None`.
 fn read(
     source: &Source,
     buffer: BufferId,
@@ -295,13 +291,13 @@ fn new_checkpoints(log: &Log, listing: &Listing) -> Vec<IgnoredFile> {
     .collect()
 }
 
-/// The offset up to which two logs hold the same batches; none when they share no batch.
+/// The offset up to which two logs have the same batches; `None` if they share none.
 fn common_end(before: &Log, after: &Log) -> Option<Offset> {
     let in_log = |log: &'_ Log| {
         let batches = log.batches().filter(|batch| !batch.in_checkpoint());
         batches.rev().map(|batch| *batch.header()).collect::<Vec<_>>()
     };
-    // From the end, for it is the end that differs.
+    // Search backward, since logs diverge at the end.
     let there = in_log(after);
     let mut there = there.iter().peekable();
     for batch in in_log(before) {
@@ -314,8 +310,7 @@ fn common_end(before: &Log, after: &Log) -> Option<Offset> {
 }
 
 impl Log {
-    /// Whether it has all that one had which was read before: it may have grown since, and old segments may
-    /// be gone.
+    /// Whether this log continues `before`. It may have grown, and old segments may have been deleted.
     pub(crate) fn goes_on_from(&self, before: &Self) -> bool {
         let last = before.batches().next_back();
         let mut newest_first = self.batches().rev().take_while(|batch| !batch.in_checkpoint());
@@ -323,7 +318,7 @@ impl Log {
             .is_none_or(|last| newest_first.any(|batch| batch.header() == last.header()))
     }
 
-    /// The log with more bytes: those of the last segment, then later segments.
+    /// Returns the log extended by `pieces`: the growth of the last segment, then any new segments.
     fn grown(&self, pieces: &[Opened], cut: Option<KafkaCut>, checkpoints: Vec<IgnoredFile>) -> Self {
         let mut problems = self.problems.clone();
         let last = self.batches().next_back().filter(|b| !b.in_checkpoint());
@@ -347,7 +342,7 @@ impl Log {
                 }
             }
         }
-        // Buffers count up, so that these come after all that were there.
+        // Buffer ids increase, so these sort after all existing ones.
         owners.sort_unstable_by_key(|owner| owner.0);
         let mut passed_over = self.passed_over.clone();
         passed_over.extend(checkpoints);
@@ -375,7 +370,7 @@ impl Log {
         }
     }
 
-    /// The small files as they are now, or as they were when they cannot be read.
+    /// Rereads the side files, keeping the previous values on failure.
     fn side_files_now(&self) -> SideFiles {
         let mut problems = Problems::default();
         let now = match &self.folder {

@@ -1,4 +1,4 @@
-//! Batches found in bytes of which nothing else is known: a dump of a disk, a damaged file.
+//! Finds batches in raw bytes, such as a disk image or a damaged file.
 
 use super::batch::{BatchHeader, Codec, HEADER};
 use super::codec::inflate_head;
@@ -9,22 +9,20 @@ use super::scan::control_type;
 use crate::ids::{Epoch, Offset, Position, Timestamp};
 use crate::source::{BufferId, Source};
 
-/// A batch of which all bytes are there and the CRC is right.
+/// A complete batch with a valid CRC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Found {
-    /// The byte where it begins.
     pub position: Position,
-    /// Its bytes.
+    /// Size in bytes.
     pub length: u32,
-    /// Offset of its first record. No CRC covers it, nor the epoch.
+    /// Offset of its first record. Like the epoch, it is not covered by the CRC.
     pub base_offset: Offset,
     /// Offset of its last record.
     pub last_offset: Offset,
-    /// Its leader epoch.
     pub epoch: Epoch,
-    /// How many records its header announces.
+    /// The record count declared in the header.
     pub records: u32,
-    /// The greatest time of its records.
+    /// The max timestamp in its header.
     pub time: Timestamp,
     pub crc: u32,
     /// How its records are compressed.
@@ -36,7 +34,7 @@ pub struct Found {
 }
 
 impl Found {
-    /// The byte after its last.
+    /// The end position (exclusive).
     pub fn end(&self) -> Position {
         Position(self.position.0.saturating_add(u64::from(self.length)))
     }
@@ -47,10 +45,10 @@ impl Found {
     }
 }
 
-/// What the records of a found batch are, as its first ones show it.
+/// The kind of records in a batch, judged by the first few.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Holds {
-    /// Metadata records: values in their frame, without keys, of no producer.
+    /// Metadata records: framed values with no key and no producer id.
     Metadata,
     /// Control records that only a Raft log has: their type, 2 to 6.
     Raft(i16),
@@ -60,55 +58,47 @@ pub enum Holds {
     Unknown,
 }
 
-/// The shape of a batch without the CRC that would vouch for it.
+/// An apparent batch that is truncated or fails its CRC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Suspect {
-    /// The byte where it begins.
     pub position: Position,
-    /// The bytes that it announces.
+    /// Its declared size in bytes.
     pub length: u32,
-    /// Offsets of its first and last record, as its header has them.
+    /// Its first and last offset, according to the header.
     pub offsets: (Offset, Offset),
-    /// Its leader epoch, as its header has it.
+    /// Its leader epoch, according to the header.
     pub epoch: Epoch,
-    /// How many records its header announces.
+    /// The record count declared in the header.
     pub records: u32,
-    /// The greatest time of its records, as its header has it.
+    /// The max timestamp in its header.
     pub time: Timestamp,
     /// How its records are compressed.
     pub codec: Codec,
     /// Whether its records are control records.
     pub control: bool,
-    /// What is wrong with it.
     pub fault: Fault,
 }
 
-/// What is wrong with the shape of a batch.
+/// Why an apparent batch is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// The CRC of its bytes is not the one that it has.
-    Crc {
-        /// As it is in the header.
-        stored: u32,
-        /// That of the bytes.
-        computed: u32,
-    },
-    /// The bytes end before it does.
+    /// The CRC does not match.
+    Crc { stored: u32, computed: u32 },
+    /// The input ends inside the batch.
     Cut { missing: u64 },
 }
 
-/// What a search comes across.
+/// A search result.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Piece {
     Batch(Found),
     Suspect(Suspect),
 }
 
-/// Finds all batches of magic 2, in the order of the bytes. What has the shape of one and no right CRC
-/// comes too when it is hardly anything else. Time and memory are linear in the bytes, see
-/// [`candidates`].
+/// Finds all batches of magic 2 in position order, including convincing candidates without a valid CRC. Time and memory
+/// are linear in the input; see [`candidates`].
 pub(crate) fn find(bytes: &[u8], watch: &mut dyn FnMut(u64), mut each: impl FnMut(Piece)) {
-    // Record handles lead into some source; here they are not used.
+    // Record handles need a buffer id, but are not used here.
     let nowhere = Source::new().add(Vec::new(), None);
     candidates(bytes, 0, watch, |candidate| match candidate.state {
         State::Whole => each(Piece::Batch(found(&candidate, nowhere))),
@@ -157,8 +147,7 @@ fn suspect(candidate: &Candidate<'_>, fault: Fault) -> Piece {
     })
 }
 
-/// Looks at the first records. A batch that is not compressed is read once at most; of a compressed
-/// one little more is decompressed than its own bytes.
+/// Classifies a batch by its first records, reading it at most once and decompressing only a short prefix.
 fn holds(header: &BatchHeader, bytes: &[u8], nowhere: BufferId) -> Holds {
     const RECORDS: usize = 64;
     const EXPANDED: u64 = 16 << 10;

@@ -1,4 +1,4 @@
-//! What a file is, by its content first and its name second.
+//! Classifies files by content first and name second.
 
 use super::batch::HEADER;
 use super::expand::Limits;
@@ -16,23 +16,22 @@ const ZIP: &str = "a zip archive";
 /// What a file turned out to be.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Content {
-    /// Batches of a metadata log, or the ruins of them.
+    /// Batches of a metadata log, possibly damaged.
     Segment,
     /// A snapshot, whole or not.
     Checkpoint,
-    /// Nothing at all under the name of a segment: a log that has just begun.
+    /// An empty file, such as the segment of a new log.
     Empty,
-    /// Batches whose records are no metadata.
+    /// Batches whose records are not metadata.
     DataLog,
-    /// Something that has a name.
+    /// Another recognized file type.
     Other(&'static str),
     Archive(&'static str),
-    /// No idea.
     Unknown,
 }
 
 impl Content {
-    /// In words, with an article.
+    /// A description, with an article.
     pub(crate) fn words(&self) -> String {
         match self {
             Self::Segment => "a segment of a metadata log",
@@ -46,7 +45,7 @@ impl Content {
     }
 }
 
-/// Reports what a scanned file is.
+/// Classifies a scanned file.
 pub(crate) fn of(storage: &Files, path: &Path, source: &Source, bytes: &[u8], scan: &Scan, ends: Ends) -> Content {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let named = FileKind::of_name(&name);
@@ -69,8 +68,8 @@ pub(crate) fn of(storage: &Files, path: &Path, source: &Source, bytes: &[u8], sc
         };
     }
     if let Some(content) = by_signature(bytes).or_else(|| by_text(bytes)).or_else(|| {
-        // Entries of indexes carry no mark, so anything that may be a batch comes first, and so does the
-        // name of a file that is cut before its first header is whole.
+        // Indexes have no signature, so prefer anything that may be a batch, and trust the name of a file that is
+        // truncated inside its first header.
         let cut = named.is_some() && bytes.len() < usize::try_from(HEADER).unwrap_or(usize::MAX);
         if scan.entries.is_empty() && !cut { by_entries(bytes) } else { None }
     }) {
@@ -89,9 +88,9 @@ fn in_metadata_folder(path: &Path) -> bool {
     path.parent().and_then(Path::file_name).is_some_and(search::is_metadata_name)
 }
 
-/// What a file is worth that can be read only once, by its name and its beginning.
+/// Decides from its name and first bytes whether to keep a file that can be read only once.
 pub(crate) fn worth(path: &Path, head: &[u8]) -> Worth {
-    /// The first batch of a topic may be expanded to this, so that it is seen whose it is.
+    /// Decompression limit for classifying the first batch.
     const BATCH: u64 = 32 << 20;
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     if in_metadata_folder(path) || by_extension(&name).is_some() {
@@ -108,8 +107,8 @@ pub(crate) fn worth(path: &Path, head: &[u8]) -> Worth {
     }
 }
 
-/// Whether records speak for a metadata log (control records that only Raft writes, values in the
-/// metadata frame) or against it; nothing when there are none to ask.
+/// Whether the records indicate a metadata log (Raft control records, or values in the metadata frame). Returns `None`
+/// if there are no records to judge by.
 fn judge(source: &Source, bytes: &[u8], scan: &Scan) -> Option<bool> {
     const BATCHES: usize = 256;
     const RECORDS: usize = 64;
@@ -144,7 +143,7 @@ fn is_frame(value: &[u8]) -> bool {
         && c.uvarint().is_ok_and(|version| version <= 0x7fff)
 }
 
-/// What packs these bytes, with an article, when an archiver or compressor did.
+/// Describes the archive or compression format of these bytes, with an article.
 #[cfg(feature = "cli")]
 pub(crate) fn archive(bytes: &[u8]) -> Option<&'static str> {
     match by_signature(bytes) {
@@ -228,8 +227,8 @@ fn by_entries(bytes: &[u8]) -> Option<Content> {
     None
 }
 
-/// Whether the bytes are entries of this size that rise in both fields up to the end or to a tail of
-/// zeros, which an active index has.
+/// Whether the bytes are `size`-byte entries that increase in both fields, optionally followed by the zero padding of
+/// an active index.
 fn rising(bytes: &[u8], size: usize, read: impl Fn(&mut Cursor<'_>) -> Option<(i64, i32)>) -> bool {
     if bytes.len().checked_rem(size) != Some(0) {
         return false;
@@ -271,7 +270,7 @@ pub(crate) fn hint(storage: &Files, path: &Path, content: &Content) -> String {
     if let Content::Archive(_) = content {
         return "only .tar, .tar.gz and .zip are supported: unpack it and open the metadata directory in it".into();
     }
-    /// Files of an archive among which something better is looked for each time that one does not open.
+    /// Larger archives are not searched for a suggestion, since the search repeats for each file that fails to open.
     const MOST_FILES: usize = 1000;
     if let Some(archive) = storage.archive()
         && archive.files().nth(MOST_FILES).is_some()
@@ -296,11 +295,9 @@ pub(crate) fn hint(storage: &Files, path: &Path, content: &Content) -> String {
     format!("open a metadata directory ({}), a segment (.log) or a snapshot of it", search::METADATA_FOLDER)
 }
 
-/// What to open instead of an archive in which no metadata directory is: one of several files with metadata,
-/// or an archive inside the archive.
+/// Suggests what to open in an archive without a metadata directory: a metadata file or a nested archive.
 pub(crate) fn hint_in_archive(files: &[PathBuf], with_metadata: &[&PathBuf]) -> String {
     const NAMED: usize = 5;
-    /// Ends of the names that archives have.
     const ARCHIVES: [&str; 6] = [".tar", ".gz", ".tgz", ".zip", ".xz", ".zst"];
     let list = |paths: &mut dyn Iterator<Item = &PathBuf>| {
         let mut names: Vec<_> = paths.take(NAMED.saturating_add(1)).map(|path| path.display().to_string()).collect();

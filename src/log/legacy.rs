@@ -1,18 +1,17 @@
-//! Messages of magic 0 and 1, which no metadata log holds: recognised, and only shown.
+//! Messages of magic 0 and 1. They never occur in metadata logs, and are parsed only for display.
 
 use super::batch::{BatchHeader, total_length};
 use crate::bytes::{Cursor, Malformed};
 use crate::ids::{Epoch, Offset, Timestamp};
 
-/// Bytes before the first that the CRC covers.
+/// The first byte that the CRC covers.
 const CRC_FROM: usize = 16;
 
-/// The fields that a message of magic 0 or 1 has, as a header: its offset (the last one when it is
-/// compressed), length, CRC, attributes and time. What it does not have is as Kafka's dump tool
-/// takes it: one record, no producer, no epoch.
+/// Parses a message of magic 0 or 1 as a batch header: offset (the last one if compressed), length, CRC, attributes and
+/// timestamp. Other fields default as in Kafka's dump tool: one record, no producer, no epoch.
 ///
 /// # Errors
-/// When the bytes end before the attributes, or before the time that magic 1 has.
+/// When the bytes end before the attributes, or before the timestamp for magic 1.
 // Kafka: LegacyRecord.
 pub fn parse(bytes: &[u8]) -> Result<BatchHeader, Malformed> {
     let mut c = Cursor::new(bytes);
@@ -43,12 +42,12 @@ pub fn parse(bytes: &[u8]) -> Result<BatchHeader, Malformed> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Message<'a> {
     pub key: Option<&'a [u8]>,
-    /// The value; of a compressed message, the messages in it.
+    /// For a compressed message, this contains the inner messages.
     pub value: Option<&'a [u8]>,
 }
 
 impl<'a> Message<'a> {
-    /// Reads a message from its offset on; nothing when it ends before its value does.
+    /// Parses a message starting at its offset field. Returns `None` if it is truncated.
     pub fn parse(bytes: &'a [u8]) -> Option<Self> {
         let magic = *bytes.get(CRC_FROM)? as i8;
         // After offset, size, CRC, magic and attributes, and the time that magic 1 has.

@@ -8,7 +8,7 @@ use crate::problem::Problems;
 use crate::source::Files;
 use std::path::{Path, PathBuf};
 
-/// The names in a directory that matter here.
+/// The relevant files of a directory.
 #[derive(Debug, Default)]
 pub(crate) struct Listing {
     /// By base offset.
@@ -16,9 +16,9 @@ pub(crate) struct Listing {
     /// The greatest (epoch, end offset) first.
     pub(crate) checkpoints: Vec<(Epoch, Offset, PathBuf)>,
     pub(super) passed_over: Vec<IgnoredFile>,
-    /// What else was there of a log.
+    /// Other evidence of a log in the directory.
     pub(super) traces: Traces,
-    /// On names that Kafka stumbles over.
+    /// Problems with file names that Kafka mishandles.
     pub(super) problems: Problems,
 }
 
@@ -53,7 +53,7 @@ impl Listing {
             "bootstrap records for the first leader, not cluster state"
         } else {
             match FileKind::of_name(name) {
-                // Opening a pipe would wait for a writer for ever.
+                // Opening a pipe could block forever.
                 Some(_) if storage.is_irregular(&path) => "it is not a regular file",
                 Some(FileKind::Segment { base }) if name.ends_with(".log") => {
                     return self.segments.push((base, path));

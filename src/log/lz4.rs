@@ -1,45 +1,45 @@
-//! LZ4 frames as Kafka reads them: independent blocks, one frame a batch.
+//! LZ4 frames as Kafka reads them: independent blocks, one frame per batch.
 //!
-//! `lz4_flex` has a reader of frames too, which for each one fills a buffer of the size that the frame
-//! announces: a file of small batches that announce 4 MiB each would take half a minute.
+//! The frame reader of `lz4_flex` fills a buffer of the declared block size for every frame, so a file of small batches
+//! that each declare 4 MiB would take half a minute.
 
 use crate::bytes::Cursor;
 use std::io::{self, Read};
 use twox_hash::XxHash32;
 
 const MAGIC: u32 = 0x184d_2204;
-/// Of the first byte of the descriptor: the version of the format, which must be 1.
+/// Mask for the format version in the descriptor's first byte. The version must be 1.
 const VERSION: u8 = 0b1100_0000;
 const VERSION_1: u8 = 0b0100_0000;
 const INDEPENDENT: u8 = 0b0010_0000;
 const BLOCK_CHECKSUM: u8 = 0b0001_0000;
 const CONTENT_SIZE: u8 = 0b0000_1000;
-/// The bits that no version has given a meaning yet, and the dictionary, which Kafka does not know either.
+/// The reserved bit and the dictionary flag, which Kafka does not support either.
 const RESERVED: u8 = 0b0000_0011;
-/// Of the length of a block: its bytes are uncompressed.
+/// Set in a block's length if the block is uncompressed.
 const STORED: u32 = 1 << 31;
-/// More than this no byte of a block can represent: it says how much longer a match is.
+/// Maximum output per input byte, reached by a byte that extends a match length.
 const MOST_OF_A_BYTE: usize = 255;
 
-/// Reads the one frame that the records of a batch are.
-// Kafka: Lz4BlockInputStream. What is behind the end of the frame, its own checksum included, is not read.
+/// Reads the single frame that contains a batch's records.
+// Kafka: Lz4BlockInputStream. Nothing after the end mark is read, not even the content checksum.
 #[derive(Debug)]
 pub(super) struct Frame<'a> {
     left: Cursor<'a>,
     has_checksums: bool,
-    /// The most bytes that a block may give.
+    /// Maximum decompressed block size.
     most: usize,
     block: Vec<u8>,
-    /// So many bytes of the block are given out.
+    /// Bytes of `block` already returned.
     given: usize,
     has_ended: bool,
 }
 
 impl<'a> Frame<'a> {
-    /// Reads the beginning of a frame.
+    /// Parses the frame header.
     ///
     /// # Errors
-    /// When it is none, or one that Kafka refuses.
+    /// When it is invalid, or Kafka would reject it.
     pub(super) fn new(bytes: &'a [u8]) -> io::Result<Self> {
         let mut c = Cursor::new(bytes);
         if little(&mut c)? != MAGIC {
@@ -77,7 +77,7 @@ impl<'a> Frame<'a> {
         })
     }
 
-    /// Reads the next block into the place of the one before.
+    /// Replaces the current block with the next one.
     fn next(&mut self) -> io::Result<()> {
         let length = little(&mut self.left)?;
         let is_stored = length & STORED != 0;
@@ -101,7 +101,7 @@ impl<'a> Frame<'a> {
             self.block.extend_from_slice(bytes);
             return Ok(());
         }
-        // What is announced need not be true: no more is filled than the block can give.
+        // The declared size is untrusted, so allocate no more than the block can expand to.
         let room = self.most.min(length.saturating_mul(MOST_OF_A_BYTE));
         self.block.resize(room, 0);
         let given = lz4_flex::block::decompress_into(bytes, &mut self.block).map_err(refused)?;
@@ -128,7 +128,7 @@ fn byte(c: &mut Cursor<'_>) -> io::Result<u8> {
     c.u8().map_err(refused)
 }
 
-/// Kafka's own numbers have their highest byte first, those of the frame their lowest.
+/// LZ4 frames are little-endian, unlike Kafka's own formats.
 fn little(c: &mut Cursor<'_>) -> io::Result<u32> {
     c.u32().map(u32::swap_bytes).map_err(refused)
 }
@@ -155,7 +155,7 @@ mod tests {
         Ok(out)
     }
 
-    /// Some that repeat themselves, some that do not, and more than one block of 64 KiB.
+    /// A mix of compressible and incompressible bytes, longer than one 64 KiB block.
     fn plain() -> Vec<u8> {
         let mixed = (0..40_000u32).flat_map(|n| n.wrapping_mul(2_654_435_761).to_be_bytes());
         vec![7; 90_000].into_iter().chain(mixed).collect()

@@ -1,4 +1,4 @@
-//! Files of a metadata directory with names from which Kafka reads a number that is not there.
+//! Detects file names in a metadata directory that Kafka cannot parse or will not find.
 
 use super::batch::HEADER;
 use super::directory::peek;
@@ -13,22 +13,22 @@ use crate::problem::{Code, Problem, Problems, Severity};
 use crate::source::Files;
 use std::path::Path;
 
-/// Endings of the names that Kafka reads an offset from, up to the first dot.
+/// Suffixes of the names that Kafka parses as an offset, up to the first dot.
 // Kafka: LogLoader, ProducerStateManager.
 const OF_LOG: [&str; 7] = [".log", ".index", ".timeindex", ".txnindex", ".snapshot", ".swap", ".cleaned"];
 
-/// Those that it reads an offset and an epoch from.
+/// Suffixes of the names that Kafka parses as an offset and an epoch.
 // Kafka: Snapshots.parse.
 const OF_CHECKPOINT: [&str; 3] = [".checkpoint", ".checkpoint.part", ".checkpoint.deleted"];
 
-/// The offset in the name of a file of any log, an error when there is none; nothing for files without one.
+/// Parses the offset in a log file's name. Returns `Err` if it is invalid, and `None` for other file types.
 pub(crate) fn offset_in(name: &str) -> Option<Result<Offset, ()>> {
     let of_log = OF_LOG.iter().any(|end| name.ends_with(end));
     let digits = name.split('.').next().filter(|_| of_log)?;
     Some(digits.parse().map(Offset).map_err(|_| ()))
 }
 
-/// What Kafka makes of a name that is not one of its own.
+/// Reports a name that does not follow Kafka's conventions.
 pub(super) fn problem(storage: &Files, folder: &Path, path: &Path, name: &str) -> Option<Problem> {
     if folder.file_name().is_none_or(|folder| folder != METADATA_FOLDER) {
         return None;
@@ -37,7 +37,7 @@ pub(super) fn problem(storage: &Files, folder: &Path, path: &Path, name: &str) -
         id.ok().map(|(end, epoch)| checkpoint_name(end, epoch))
     } else {
         let base = offset_in(name)?.ok();
-        // Nearly all names are right, and to look at each file takes its time.
+        // Check the name first: nearly all are right, and a stat per file is slow.
         let is_right = |base| !name.ends_with(".log") || segment_name(base) == name;
         if base.is_some_and(is_right) || !storage.is_file(path) {
             return None;
@@ -64,7 +64,7 @@ pub(super) fn problem(storage: &Files, folder: &Path, path: &Path, name: &str) -
     })
 }
 
-/// A segment under another name: where it begins, and the name that Kafka looks for. Nothing when a file has that name.
+/// Returns the base offset and correct name of a misnamed segment; `None` if that name is taken.
 fn segment_in(storage: &Files, folder: &Path, path: &Path) -> Option<(Offset, String)> {
     if !storage.is_file(path) || !matches!(peek(storage, path), Ok(Content::Segment)) {
         return None;
@@ -75,7 +75,7 @@ fn segment_in(storage: &Files, folder: &Path, path: &Path) -> Option<(Offset, St
     (!storage.is_file(&folder.join(&right))).then_some((base, right))
 }
 
-/// What to do where the log ends too early and another file of the directory has what comes after `end`.
+/// Suggests a rename if a misnamed segment continues the log past `end`.
 pub(super) fn behind(storage: &Files, folder: &Path, end: Offset) -> Option<String> {
     let files = storage.list(folder).ok()?.into_iter();
     let ends = files.filter_map(|path| {
@@ -89,8 +89,8 @@ pub(super) fn behind(storage: &Files, folder: &Path, end: Offset) -> Option<Stri
     Some(format!("rename {name} to {right}{hurry}: it has the log up to offset {}", next.plus(-1)))
 }
 
-/// That a log directory has its metadata under another name than Kafka looks for.
-// Kafka: KafkaRaftLog makes the directory again; LogManager throws at one that is not that of a partition.
+/// Reports a metadata directory that does not have the name Kafka expects.
+// Kafka: KafkaRaftLog recreates the directory; LogManager throws on one that is not named like a partition.
 pub(super) fn renamed(storage: &Files, folder: &Path) -> Option<Problem> {
     let name = folder.file_name().filter(|name| *name != METADATA_FOLDER)?;
     let log_dir = folder.parent()?;
@@ -103,11 +103,11 @@ pub(super) fn renamed(storage: &Files, folder: &Path) -> Option<Problem> {
     Some(problem.kafka("refuses to start as a broker, and as a controller begins an empty log").step(step))
 }
 
-/// What Kafka does with a segment that waits to take the place of others.
+/// What Kafka does with a `.swap` segment.
 pub(crate) const SWAPS: &str = "swaps it in at start, and deletes the segments that it covers";
 
-/// Segments that are about to take the place of others, among the files of a directory.
-// Kafka: LogLoader.load. One that begins at a file that was being cleaned, or after it, is deleted.
+/// Reports `.swap` segments that Kafka will swap in at start.
+// Kafka: LogLoader.load deletes those that start at or after a `.cleaned` file.
 pub(super) fn swapped<'p>(folder: &Path, paths: impl Iterator<Item = &'p Path> + Clone) -> Problems {
     let mut problems = Problems::default();
     if folder.file_name().is_none_or(|name| name != METADATA_FOLDER) {
@@ -133,8 +133,8 @@ pub(super) fn swapped<'p>(folder: &Path, paths: impl Iterator<Item = &'p Path> +
     problems
 }
 
-/// What Kafka reads in the name of a snapshot, finished or not: where it ends, and its epoch. An error when they
-/// are not there; nothing for other names.
+/// Parses the end offset and epoch in the name of a snapshot, finished or not, as Kafka does. Returns `Err` if they are
+/// invalid, and `None` for other file types.
 pub(super) fn checkpoint_id(name: &str) -> Option<Result<(Offset, Epoch), ()>> {
     if !OF_CHECKPOINT.iter().any(|end| name.ends_with(end)) {
         return None;

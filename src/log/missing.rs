@@ -1,19 +1,18 @@
-//! Whether files lack records that the state rests on.
+//! Detects missing records that the state depends on.
 
 use super::Log;
 use crate::problem::{Code, Problem, Severity};
 
 impl Log {
-    /// What says that records are missing or cannot be read which the state rests on: what is absent from the
-    /// state may be in them.
+    /// Returns a problem showing that the state may be incomplete because records are missing or unreadable.
     pub fn missing(&self) -> Option<&Problem> {
         let kept = || self.problems().kept().iter();
         let beginning = |f: &&Problem| matches!(f.code, Code::HistoryMissing | Code::StateBeforeUnknown);
         kept().find(beginning).or_else(|| kept().find(|problem| self.hides_records(problem)))
     }
 
-    /// Whether damage may have taken a record. What is left of a snapshot that was cut is all that Kafka has,
-    /// too, and what the snapshot represents need not be read in the log.
+    /// Whether the problem may hide a record. This excludes a truncated snapshot, since Kafka has no more of it either,
+    /// and damage to the part of the log that the snapshot covers.
     pub(crate) fn hides_records(&self, problem: &Problem) -> bool {
         let checkpoint = self.checkpoint().map(|file| file.path());
         let in_checkpoint = problem.place.file.as_ref() == checkpoint;

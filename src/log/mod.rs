@@ -1,9 +1,8 @@
-//! Batches, record frames, files, and a directory as one chain of files; what record values mean is
-//! left to the rows above.
+//! Reads batches, record frames, files and directories. Higher layers interpret the record values.
 //!
-//! A [`Log`] is everything that was read for one state: the snapshot used, the segments, a small
-//! table of all batches, and the problems on their bytes. It reads on past damage: what it cannot
-//! trust is in the table with that mark, and what it could not reach is a problem.
+//! A [`Log`] is everything read for one state: the base snapshot, the segments, a compact table of all batches, and the
+//! problems found. Reading continues past damage: untrusted batches are flagged in the table, and unreachable data is
+//! reported as a problem.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -85,48 +84,46 @@ use table::Entry;
 /// How a log is opened.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// How its files are brought in.
+    /// Whether files are mapped or read into memory.
     pub opening: Opening,
     /// The archives that were opened already.
     pub archives: Archives,
-    /// Bytes that the records of one batch may have when decompressed.
+    /// Maximum decompressed size of one batch's records, in bytes.
     pub max_batch: u64,
-    /// What the records of all compressed batches together may cost while those take at most 1 MiB on
-    /// disk; each further byte on disk allows 128 more. A record costs its bytes and twice as many again, at
-    /// least 1000, for what it becomes in an image. So it is with all of a compressed archive.
+    /// Total memory budget for the first 1 MiB of compressed batches; each further byte on disk adds 128. A record
+    /// costs its size, plus twice its size (at least 1000) for the image. The same applies to everything in a
+    /// compressed archive.
     pub max_expanded: u64,
-    /// Up to where the state is to be read: to the end, unless it is set.
+    /// The offset or time to read up to; `None` means the end.
     pub at: Option<Moment>,
-    /// What is applied where bytes are damaged.
+    /// Which batches to apply when there is damage.
     pub trust: Trust,
     /// Which snapshot of a directory is the base of the state.
     pub base: Base,
-    /// The schemas that records are read by: the built-in ones, unless it is set.
+    /// The schemas to decode records with; `None` means the built-in ones.
     pub schemas: Option<Arc<Schemas>>,
-    /// Whether a record of a version above the highest known is applied when the layout of that one
-    /// leaves no byte over.
+    /// Whether to apply a record of an unknown newer version if the highest known layout consumes all its bytes.
     pub assume_compatible: bool,
-    /// Whether the log will be followed, see [`Follower`]. Its last segment is then never mapped, for a
-    /// node may cut it, and a batch at its end that is not whole yet is left out and no damage.
+    /// Whether the log will be followed; see [`Follower`]. The last segment is then never mapped, since the node may
+    /// truncate it, and a partial batch at its end is skipped instead of reported.
     pub follow: bool,
 }
 
 /// Which snapshot of a directory the records of the log are applied to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Base {
-    /// The newest complete one, as Kafka does it: the least to read for the state at the end.
+    /// The newest complete snapshot, as in Kafka. This is the fastest way to the final state.
     #[default]
     Newest,
-    /// The one that leaves most of the log to be applied: none at all when the log begins at offset 0,
-    /// else the oldest complete one that covers the beginning of the log. It leads to the same state,
-    /// unless the log has holes, and shows how that came about.
+    /// Replays as much of the log as possible: no snapshot if the log starts at offset 0, otherwise the oldest complete
+    /// one that covers its start. Gives the same state unless records are missing, plus its history.
     Earliest,
     /// The newest complete one that ends at this offset or earlier, so that the log from there on is applied.
     Before(Offset),
 }
 
 impl Options {
-    /// Where a path leads: to the disk, or into an archive.
+    /// Resolves a path to the disk or an archive.
     pub(crate) fn storage(&self, path: &Path) -> Result<Files> {
         Files::of(path, &self.archives, self.opening, self.max_expanded, kind::worth)
     }
@@ -152,21 +149,20 @@ impl Default for Options {
 /// A file of the directory that is not part of the state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IgnoredFile {
-    /// The file.
     pub path: Arc<Path>,
-    /// What it is, in words.
+    /// The kind of file, for display.
     pub kind: String,
-    /// Why it is skipped, in words.
+    /// Why it is ignored, for display.
     pub why: String,
 }
 
 impl IgnoredFile {
-    /// Why a snapshot is skipped that ends behind the moment for which the others were chosen.
+    /// The reason for ignoring a snapshot that ends after the requested offset or time.
     const LATER: &str = "later than the requested time or offset";
-    /// The same when a later moment is looked at since.
+    /// Replaces [`Self::LATER`] once the requested offset reaches the snapshot.
     const LED_TO: &str = "an older one and the log give the same state";
 
-    /// Says it again for another moment.
+    /// Updates the reason for a new `until`.
     fn seen_from(&mut self, until: Option<Offset>) {
         if self.why != Self::LATER && self.why != Self::LED_TO {
             return;
@@ -185,19 +181,18 @@ enum Owner {
     Batch(usize),
 }
 
-/// Everything that was read for one state. It does not change once opened: what a followed log grew by
-/// makes another, which shares what both have.
+/// Everything read for one state. It is immutable: following a log produces a new `Log` that shares the existing data.
 #[derive(Clone, Debug)]
 pub struct Log {
     path: PathBuf,
     folder: Option<PathBuf>,
     storage: Files,
     source: Arc<Source>,
-    /// The memory that its compressed parts take, until it goes.
+    /// Reserves the budget for its decompressed data until dropped.
     _lease: Arc<Lease>,
     files: Vec<LogFile>,
     entries: Runs<Entry>,
-    /// What each buffer holds, by buffer.
+    /// Sorted by buffer id.
     owners: Runs<(BufferId, Owner)>,
     passed_over: Vec<IgnoredFile>,
     checkpoint: Option<usize>,
@@ -206,7 +201,7 @@ pub struct Log {
     /// How it was opened.
     options: Options,
     kafka_cut: Option<KafkaCut>,
-    /// What damage made of the choice of a snapshot, in words.
+    /// Explains how damage affected the choice of snapshot.
     base_words: Option<String>,
     stand_ins: Arc<reencoded::StandIns>,
     found: Arc<places::Found>,
@@ -216,17 +211,17 @@ pub struct Log {
 }
 
 impl Log {
-    /// Opens a metadata directory, a directory or archive that contains one, or one segment or snapshot.
-    /// What a file is, its content shows before its name does.
+    /// Opens a metadata directory, a directory or archive that contains one, or a single segment or snapshot. Files are
+    /// classified by content first and name second.
     ///
     /// # Errors
-    /// When the operating system refuses; when a file is something else than metadata; when no
-    /// metadata directory is available, or several are; when the directory changes all the time.
+    /// On an I/O error, or when the file is not metadata, there is not exactly one metadata directory, or the directory
+    /// keeps changing.
     pub fn open(path: &Path, options: &Options) -> Result<Self> {
         directory::open(path, options)
     }
 
-    /// Reads the same files again, for another moment or from another base.
+    /// Reopens the same path with a different last offset or base.
     ///
     /// # Errors
     /// As [`Log::open`].
@@ -250,7 +245,7 @@ impl Log {
         &self.path
     }
 
-    /// The metadata directory that was read; none when it was opened as one file.
+    /// The metadata directory; `None` if a single file was opened.
     pub fn folder(&self) -> Option<&Path> {
         self.folder.as_deref()
     }
@@ -260,41 +255,39 @@ impl Log {
         &self.storage
     }
 
-    /// Directories below its path that the user who asks may not look into, so that other copies may be there.
+    /// Subdirectories that the current user cannot list, which may contain other copies.
     pub fn closed(&self) -> &[PathBuf] {
         &self.closed
     }
 
-    /// The bytes.
     pub fn source(&self) -> &Arc<Source> {
         &self.source
     }
 
-    /// The files used, in reading order: the snapshot, if any, then all segments. Segments that the
-    /// snapshot covers are among them, for they hold history; [`Log::apply_from`] shows what of
-    /// them is state.
+    /// The files used, in reading order: the snapshot, if any, then all segments. Segments that the snapshot covers are
+    /// included for their history; [`Log::apply_from`] gives the first offset to apply.
     pub fn files(&self) -> &[LogFile] {
         &self.files
     }
 
-    /// The files that could be treated as part of the state, and are not.
+    /// Segments and snapshots that were found but ignored.
     pub fn passed_over(&self) -> &[IgnoredFile] {
         &self.passed_over
     }
 
-    /// Whether its directory has snapshots that it does not rest on.
+    /// Whether the directory has snapshots other than the base.
     pub fn has_other_checkpoints(&self) -> bool {
         self.passed_over.iter().any(|p| p.kind == "checkpoint")
     }
 
-    /// Whether it would rest on nothing else with [`Base::Earliest`].
+    /// Whether [`Base::Earliest`] is certain to select the same base.
     pub fn is_earliest(&self) -> bool {
         let from_start = FileKind::Segment { base: Offset(0) };
         let first = self.segments().first().map(LogFile::kind);
         self.checkpoint.is_none() || (!self.has_other_checkpoints() && first != Some(from_start))
     }
 
-    /// The snapshot of which the state is used.
+    /// The base snapshot.
     pub fn checkpoint(&self) -> Option<&LogFile> {
         self.files.get(self.checkpoint?)
     }
@@ -305,15 +298,13 @@ impl Log {
         self.files.get(first..).unwrap_or_default()
     }
 
-    /// Records of the log from this offset on are to be applied on top of the snapshot. Without one
-    /// it is the first offset of the log. When Kafka would drop the whole log for a snapshot of a
-    /// later epoch, it is the end of the log.
+    /// The first log offset to apply on top of the snapshot. Without a snapshot this is the log start. If Kafka would
+    /// drop the log for a snapshot of a later epoch, it is the log end.
     pub fn apply_from(&self) -> Offset {
         self.apply_from
     }
 
-    /// Records of the log after this offset are not part of the state; none when all are. It is set
-    /// by [`Options::at`].
+    /// The last offset to apply, as set by [`Options::at`]; `None` means all.
     pub fn until(&self) -> Option<Offset> {
         self.until
     }
@@ -328,46 +319,44 @@ impl Log {
         &self.options
     }
 
-    /// What is applied where bytes are damaged.
+    /// Which batches are applied when there is damage.
     pub fn trust(&self) -> Trust {
         self.options.trust
     }
 
-    /// The schemas that its records are read by.
+    /// The schemas used to decode its records.
     pub fn schemas(&self) -> &Schemas {
         self.options.schemas.as_deref().unwrap_or(Schemas::builtin())
     }
 
-    /// Whether a record of a version above the highest known is applied when the layout of that one
-    /// leaves no byte over.
+    /// Whether to apply a record of an unknown newer version if the highest known layout consumes all its bytes.
     pub fn assumes_compatible(&self) -> bool {
         self.options.assume_compatible
     }
 
-    /// Whether the typed readers alone say what records mean.
+    /// Whether records are decoded by the built-in typed readers alone.
     pub fn has_only_built_in_schemas(&self) -> bool {
         self.options.schemas.is_none() && !self.options.assume_compatible
     }
 
-    /// Where Kafka would cut the log at start; nothing when it would leave it whole.
+    /// Where Kafka would truncate the log at start, if anywhere.
     pub fn kafka_cut(&self) -> Option<&KafkaCut> {
         self.kafka_cut.as_ref()
     }
 
-    /// How many batches are applied that are not trusted.
+    /// The number of untrusted batches that are applied.
     pub fn untrusted_applied(&self) -> usize {
         let untrusted = |e: &&Entry| e.counts() && (!e.is_trusted() || e.is(Entry::OFFERED));
         self.entries.iter().filter(untrusted).count()
     }
 
-    /// Whether a record of the log at this offset is part of the state, or would be but for an older
-    /// snapshot.
+    /// Whether the offset is at or before [`Log::until`], even if the snapshot covers it.
     pub fn reaches(&self, offset: Offset) -> bool {
         self.until.is_none_or(|until| offset <= until)
     }
 
-    /// The same log as far as an offset of its segments, or all of it: as [`Options::at`] leaves it, but
-    /// that the snapshot stays the one that it is. What both hold is shared.
+    /// Returns a view of this log up to `until`, or of all of it, sharing its data. Unlike [`Options::at`], this keeps
+    /// the current base snapshot.
     pub fn up_to(&self, until: Option<Offset>) -> Self {
         let mut log = Self { until, ..self.clone() };
         for file in &mut log.passed_over {
@@ -376,9 +365,8 @@ impl Log {
         log
     }
 
-    /// How far the table of batches is within an offset of the segments: the place of the first batch that
-    /// goes beyond it, and those from there on that begin within it all the same. That is the batch which
-    /// the offset is inside of, and more only where offsets do not rise.
+    /// Returns the index of the first segment batch that extends past `offset`, and the indexes from there on of
+    /// batches that start at or before it. There is at most one such batch, unless offsets are out of order.
     pub fn within(&self, offset: Offset) -> (usize, Vec<usize>) {
         let first = self.segments().first().map(|file| file.batches().start);
         let all = first.unwrap_or(self.entries.len())..self.entries.len();
@@ -399,7 +387,7 @@ impl Log {
         (beyond, parts)
     }
 
-    /// The last offset of the segments that is within a moment: none when all of them are later.
+    /// Resolves the moment to a log offset. Returns `None` for a time before all batches.
     pub fn offset_at(&self, moment: Moment) -> Option<Offset> {
         let newest_first = self.batches().rev().take_while(|b| !b.in_checkpoint());
         moment.last_of(newest_first.filter(Batch::counts).map(|b| b.header))
@@ -410,7 +398,7 @@ impl Log {
         self.entries.len()
     }
 
-    /// A batch by its place in the table.
+    /// A batch by its table index.
     pub fn batch(&self, index: usize) -> Option<Batch<'_>> {
         let entry = self.entries.get(index)?;
         let file = self.files.get(entry.file as usize)?;
@@ -423,13 +411,12 @@ impl Log {
         (0..self.entries.len()).filter_map(|index| self.batch(index))
     }
 
-    /// The batches of one file.
     pub fn batches_of(&self, file: &LogFile) -> impl DoubleEndedIterator<Item = Batch<'_>> {
         file.batches().filter_map(|index| self.batch(index))
     }
 
-    /// The offset after the last one of the state: the end of the log, or of a snapshot ahead of it.
-    /// Nothing when a lone snapshot does not tell where it ends.
+    /// The exclusive end offset of the log, or of a snapshot ahead of it. `None` for a standalone snapshot whose end is
+    /// unknown.
     pub fn end(&self) -> Option<Offset> {
         let checkpoint = self.checkpoint().map(|file| file.kind.end());
         match (checkpoint, self.log_end()) {
@@ -438,8 +425,8 @@ impl Log {
         }
     }
 
-    /// The offset after the last batch of the segments that counts; the base of the last one when no
-    /// segment holds any. Nothing without segments.
+    /// The offset after the last applicable batch of the segments, or the last segment's base offset if there is no
+    /// such batch. `None` without segments.
     pub fn log_end(&self) -> Option<Offset> {
         let segments = self.segments();
         let last = segments.iter().rev().find_map(|file| self.entries.range(file.batches()).rev().find(|e| e.counts()));
@@ -470,7 +457,7 @@ impl Log {
         (batch.is_trusted() && batch.header().last_offset() >= offset).then_some(batch)
     }
 
-    /// The batch of a file that has a byte.
+    /// The index of the batch that contains `position`.
     #[inline]
     fn batch_around(&self, file: &LogFile, position: Position) -> Option<usize> {
         let range = file.batches();
@@ -485,8 +472,8 @@ impl Log {
         self.batch(self.batch_at(r)?)
     }
 
-    /// The value of a record, read again from its place: for whoever asks it of millions, since the batch
-    /// around it is not looked for. Nothing when no record can be read there.
+    /// Rereads a record's value without looking up its batch, for use on millions of records. Returns `None` if it is
+    /// unreadable.
     #[inline]
     pub fn value(&self, r: RecordRef) -> Option<&[u8]> {
         let at = usize::try_from(r.position().0).ok()?;
@@ -498,7 +485,7 @@ impl Log {
         })
     }
 
-    /// A record, read again from its place. Nothing when no record can be read there.
+    /// Rereads a record. Returns `None` if it is unreadable.
     pub fn record(&self, r: RecordRef) -> Option<Record<'_>> {
         let batch = self.batch_of(r)?;
         let frame = record::Frame::of(&batch.header, batch.entry.records);
@@ -525,7 +512,7 @@ impl Log {
         self.files.get(file).is_some_and(|file| file.kind.epoch().is_some() && file.header_time.is_some())
     }
 
-    /// Where a record of a snapshot comes from, unless it is compressed: the file says it for all.
+    /// Fast path for uncompressed snapshot records, which all share the file's offset, epoch and time.
     fn origin_in_checkpoint(&self, r: RecordRef) -> Option<Origin> {
         let Owner::File(file) = self.owner(r.buffer())? else {
             return None;
@@ -541,7 +528,7 @@ impl Log {
         })
     }
 
-    /// What is wrong with the bytes, as far as one walk over the batches shows it.
+    /// The problems found by the single pass over the batches at opening.
     pub fn problems(&self) -> &Problems {
         &self.problems
     }
@@ -551,8 +538,7 @@ impl Log {
         &self.side_files
     }
 
-    /// Walks all records of all batches and says what is wrong with their frames. This reads every
-    /// byte once more, so opening leaves it out.
+    /// Checks the frames of all records. This rereads every byte, so it is not done at opening.
     pub fn check_records(&self) -> Problems {
         let mut problems = Problems::default();
         for batch in self.batches() {

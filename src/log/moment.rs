@@ -1,4 +1,4 @@
-//! A moment of a log that state is asked for, and the offset that it means.
+//! A point in a log, given as an offset or a time.
 
 use super::batch::BatchHeader;
 use super::chain::Opened;
@@ -9,13 +9,13 @@ use crate::text::Rfc3339;
 use std::fmt;
 use std::path::Path;
 
-/// Up to where a log is to be read.
+/// How far to read a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Moment {
-    /// After the record at this offset, also inside a batch. Kafka's ids of snapshots are exclusive: our
-    /// N is their N + 1.
+    /// Just after the record at this offset, even inside a batch. Kafka's snapshot ids are exclusive: our N is their N
+    /// + 1.
     Offset(Offset),
-    /// After the last record, in the order of offsets, that was not appended later than this.
+    /// Just after the highest-offset record appended at or before this time.
     Time(Timestamp),
 }
 
@@ -29,7 +29,7 @@ impl fmt::Display for Moment {
 }
 
 impl Moment {
-    /// The last offset of the segments that is within it: none when all of them are later.
+    /// Resolves the moment to a log offset. Returns `None` for a time before all batches.
     pub(super) fn last_offset(self, segments: &[Opened], source: &Source) -> Option<Offset> {
         let headers = segments.iter().rev().flat_map(|file| {
             let bytes = source.bytes(file.buffer);
@@ -42,7 +42,7 @@ impl Moment {
         self.last_of(headers)
     }
 
-    /// The last offset within it of batches, the last of which comes first.
+    /// Resolves the moment to an offset, given batch headers in reverse order.
     pub(super) fn last_of(self, mut newest_first: impl Iterator<Item = BatchHeader>) -> Option<Offset> {
         match self {
             Self::Offset(offset) => Some(offset),
@@ -52,7 +52,7 @@ impl Moment {
         }
     }
 
-    /// Whether a snapshot represents a state within it. `last` is what [`Moment::last_offset`] says.
+    /// Whether the snapshot is at or before this moment. `last` is the result of [`Moment::last_offset`].
     pub(super) fn covers(self, checkpoint: &Opened, last: Option<Offset>) -> bool {
         match (self, last, checkpoint.kind.end()) {
             (_, Some(last), Some(end)) => end <= last.plus(1),
@@ -61,7 +61,7 @@ impl Moment {
         }
     }
 
-    /// That nothing available is as early as this.
+    /// The error for a moment before the earliest available state.
     pub(super) fn too_early(self, path: &Path, earliest: Option<Offset>) -> Error {
         let reach = match earliest {
             Some(offset) => format!("the earliest available state is at offset {offset}"),

@@ -1,4 +1,4 @@
-//! The batch and the record that a place names, as problems have it.
+//! Resolves a problem's location to a batch and a record.
 
 use super::Log;
 use super::record::{Record, Records};
@@ -8,19 +8,18 @@ use crate::ids::Offset;
 use crate::source::RecordRef;
 use std::sync::{Mutex, PoisonError};
 
-/// Where the last record of a compressed batch was found. Problems are in the order of the log, so the next
-/// one is behind it, and a batch is walked once for all of them.
+/// Caches the last lookup in a compressed batch. Problems are in log order, so one pass over a batch serves them all.
 #[derive(Debug)]
 pub(super) struct Found(Mutex<Cursor>);
 
 #[derive(Clone, Copy, Debug)]
 struct Cursor {
-    /// The place of the batch in the table.
+    /// Index in the batch table.
     batch: usize,
     offset: Offset,
     at: usize,
     index: u32,
-    /// How many records may still be walked: offsets that fall have a batch walked again and again.
+    /// How many more records may be scanned. Bounds the work when decreasing offsets force repeated scans.
     left: u32,
 }
 
@@ -31,7 +30,7 @@ impl Default for Found {
 }
 
 impl Log {
-    /// The batch at a place, as problems name it, and the record when the place is that of one.
+    /// Returns the batch at a problem's location, and the record if the location points to one.
     pub fn at_place(&self, place: &Place) -> Option<(Batch<'_>, Option<Record<'_>>)> {
         let (path, position) = (place.file.as_ref()?, place.position?);
         let file = self.files.iter().find(|f| f.path == *path)?;
@@ -48,7 +47,7 @@ impl Log {
         Some((batch, record))
     }
 
-    /// The record of an offset in a compressed batch.
+    /// Finds a record by offset in a compressed batch.
     fn inflated<'a>(&'a self, batch: &Batch<'a>, offset: Offset) -> Option<Record<'a>> {
         let mut cursor = self.found.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut records: Records<'a> = batch.records();

@@ -1,4 +1,4 @@
-//! Records inside a batch: their frames, and the walk over them.
+//! Parsing of record frames, and iteration over a batch's records.
 
 use super::batch::{BatchHeader, TimestampType};
 use crate::bytes::{Cursor, Fault, Malformed};
@@ -7,7 +7,7 @@ use crate::source::{BufferId, RecordRef};
 use crate::text::counted;
 use std::fmt;
 
-/// One record of a batch. Keys and values are as they are in the bytes.
+/// One record of a batch, with its raw key and value.
 // Kafka: DefaultRecord.
 #[derive(Clone, Copy, Debug)]
 pub struct Record<'a> {
@@ -31,12 +31,12 @@ impl<'a> Record<'a> {
         self.reference
     }
 
-    /// Base offset of the batch plus the record's delta. Inside a checkpoint: within the file.
+    /// The batch's base offset plus the record's delta. In a snapshot, this is local to the file.
     pub fn offset(&self) -> Offset {
         self.offset
     }
 
-    /// Its time, by the rule of the batch's timestamp type.
+    /// Its timestamp, according to the batch's timestamp type.
     pub fn timestamp(&self) -> Timestamp {
         self.timestamp
     }
@@ -65,7 +65,7 @@ impl<'a> Record<'a> {
         self.value
     }
 
-    /// Where the value begins in the record's buffer; where it would when it is null.
+    /// The value's position in the record's buffer, or where it would be if it is null.
     pub fn value_position(&self) -> Position {
         self.value_position
     }
@@ -108,7 +108,7 @@ fn header<'a>(c: &mut Cursor<'a>) -> Result<(&'a [u8], Option<&'a [u8]>), Malfor
     Ok((key, nullable(c)?))
 }
 
-/// Bytes behind a varint length.
+/// Reads bytes prefixed by a varint length.
 // Kafka: every negative length is null, not only -1.
 #[inline]
 fn nullable<'a>(c: &mut Cursor<'a>) -> Result<Option<&'a [u8]>, Malformed> {
@@ -125,9 +125,8 @@ pub struct RecordFault {
     pub at: Position,
     /// How many records of the batch come before it.
     pub index: u32,
-    /// Bytes of the frame at that place, when its length can be read and fits.
+    /// The frame's size, if its length is readable and in bounds.
     pub length: Option<u32>,
-    /// What is wrong.
     pub what: RecordProblem,
 }
 
@@ -137,16 +136,13 @@ pub struct RecordFault {
 pub enum RecordProblem {
     /// A record length that cannot be read, is negative, or goes beyond the batch.
     Length(Malformed),
-    /// A record that cannot be read inside its length.
+    /// A record whose fields cannot be parsed within its length.
     Frame(Malformed),
     /// Bytes inside a record's length that belong to no field.
     FrameLeftover(u64),
-    /// The records end before as many are read as the header announces.
-    TooFew {
-        /// How many the header announces.
-        announced: i32,
-    },
-    /// Bytes after the last record that the header announces.
+    /// Fewer records than the header declares.
+    TooFew { announced: i32 },
+    /// Bytes after the last declared record.
     Leftover(u64),
     /// A record count below zero.
     NegativeCount(i32),
@@ -180,7 +176,7 @@ impl fmt::Display for RecordFault {
 
 impl std::error::Error for RecordFault {}
 
-/// A zigzag varint of at most three bytes that represents no negative number, and what follows it.
+/// Parses a non-negative zigzag varint of at most three bytes, and returns it with the remaining input.
 #[inline(always)]
 fn short_varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
     let (raw, rest) = match bytes {
@@ -194,8 +190,8 @@ fn short_varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
     (raw & 1 == 0).then_some((raw >> 1, rest))
 }
 
-/// The value of a record as metadata logs have them, read by the first bytes of its frame alone: of millions
-/// that are asked for one after the other each byte touched counts. Whoever has a handle has read the rest.
+/// Fast path for the value of a typical metadata record. It runs millions of times, so it touches only the start of the
+/// frame; the rest was validated when the handle was created.
 #[inline]
 pub(super) fn usual_value(bytes: &[u8], at: usize) -> Option<&[u8]> {
     let (body_size, rest) = short_varint(bytes.get(at..)?)?;
@@ -215,7 +211,7 @@ pub(crate) struct Frame {
     pub(crate) buffer: BufferId,
     pub(crate) base_offset: Offset,
     pub(crate) base_timestamp: Timestamp,
-    /// The time of every record when the batch says so.
+    /// The timestamp of every record, if the batch uses LogAppendTime.
     pub(crate) append_time: Option<Timestamp>,
 }
 
@@ -230,12 +226,12 @@ impl Frame {
         }
     }
 
-    /// Of a batch without a readable header.
+    /// A placeholder for when no batch header is available.
     pub(crate) fn nothing(buffer: BufferId) -> Self {
         Self { buffer, base_offset: Offset(0), base_timestamp: Timestamp(-1), append_time: None }
     }
 
-    /// The record at `at` in `bytes`, which end where the batch ends, and the byte after it.
+    /// Reads the record at `at`, and returns it with its end position. `bytes` must end where the batch ends.
     #[inline]
     pub(crate) fn read<'a>(&self, bytes: &'a [u8], at: usize, index: u32) -> Result<(Record<'a>, usize), RecordFault> {
         match self.usual(bytes, at) {
@@ -244,9 +240,9 @@ impl Frame {
         }
     }
 
-    /// A record as metadata logs have them: no time of its own, no key, a value, no headers, and
-    /// lengths of few bytes. Everything else, faults included, is left to [`Self::any`].
-    // Always inlined: of millions of records only a few fields are looked at.
+    /// Fast path for a typical metadata record: a value, short varints, and no timestamp delta, key or headers.
+    /// [`Self::any`] handles everything else, including errors.
+    // Always inlined: callers use only a few fields of each of millions of records.
     #[inline(always)]
     fn usual<'a>(&self, bytes: &'a [u8], at: usize) -> Option<(Record<'a>, usize)> {
         let start = bytes.get(at..)?;
@@ -292,7 +288,7 @@ impl Frame {
             .map_err(|m| fault(RecordProblem::Length(m), None))?;
         let end = c.position();
         let length = u32::try_from(end.saturating_sub(at)).unwrap_or(u32::MAX);
-        // Positions of the body are counted as those of the whole buffer.
+        // Keep positions relative to the whole buffer.
         let mut c = Cursor::at(bytes.get(..end).unwrap_or_default(), end.saturating_sub(body.len()));
         self.body(&mut c, start, length).map_err(|m| fault(RecordProblem::Frame(m), Some(length))).and_then(|record| {
             match c.left() {
@@ -343,9 +339,8 @@ impl Frame {
 
 /// The records of a batch, in order.
 ///
-/// After a record that cannot be read inside its length, iteration continues with the next one. After a
-/// length that cannot be trusted, or when the header announces more or fewer records than there
-/// are, one fault is given and iteration ends.
+/// Iteration continues after a malformed record with a valid length. After an invalid length or a record count
+/// mismatch, it yields one error and ends.
 #[derive(Clone, Debug)]
 pub struct Records<'a> {
     frame: Frame,
@@ -364,17 +359,17 @@ impl<'a> Records<'a> {
         Self { frame, bytes, at, index: 0, count, done: false, absent: false }
     }
 
-    /// One fault and no record.
+    /// Yields one error and no records.
     pub(crate) fn absent(frame: Frame, at: usize) -> Self {
         Self { frame, bytes: &[], at, index: 0, count: 0, done: false, absent: true }
     }
 
-    /// The same from a record on: where it begins, and how many come before it.
+    /// Resumes at record number `index`, which starts at position `at`.
     pub(crate) fn from(self, at: usize, index: u32) -> Self {
         Self { at, index, ..self }
     }
 
-    /// Where the next record begins, and how many come before it.
+    /// The position and index of the next record.
     pub(crate) fn next_at(&self) -> (usize, u32) {
         (self.at, self.index)
     }
@@ -384,7 +379,7 @@ impl<'a> Records<'a> {
         Position(self.at as u64)
     }
 
-    /// The next record if it is framed as metadata records are, without moving on.
+    /// Peeks at the next record if it is a typical metadata record.
     #[inline(always)]
     pub(crate) fn peek_usual(&self) -> Option<Record<'a>> {
         if self.done || i64::from(self.index) >= i64::from(self.count) {

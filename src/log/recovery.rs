@@ -1,7 +1,6 @@
-//! The log as a node has it once it has opened its directory: followed step by step, as Kafka does it.
+//! Simulates Kafka's log recovery at startup, step by step.
 //!
-//! Only names, lengths, checksums and epochs count here. What records mean, and whether anybody can read them, is
-//! looked at later.
+//! Only names, lengths, checksums and epochs matter here. Record contents are checked later.
 // Kafka: LogLoader, LogSegment.recover, LeaderEpochFileCache, KafkaRaftLog.createLog.
 
 use super::expand::Limits;
@@ -21,7 +20,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// What a node opens.
+/// The log that a node has after recovery.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Recovery {
     /// The first offset of the log.
@@ -32,48 +31,48 @@ pub struct Recovery {
     pub epoch: Epoch,
     /// The newest snapshot, by its name: end and epoch.
     pub checkpoint: Option<(Offset, Epoch)>,
-    /// Where segments are cut, in their order.
+    /// The truncations, in order.
     pub cuts: Vec<KafkaCut>,
-    /// Whether all segments go because the snapshot is ahead of them.
+    /// Whether all segments are deleted because the snapshot is ahead of them.
     pub drops_log: bool,
 }
 
-/// Why a node does not open its directory.
+/// Why Kafka refuses to open the directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// A file has a name without the offset that Kafka looks for in it.
+    /// A file name has no valid offset.
     Name(PathBuf),
-    /// `leader-epoch-checkpoint` does not read.
+    /// `leader-epoch-checkpoint` cannot be parsed.
     Epochs,
     /// A batch is too far from the offset in the name of its segment.
     TooFar(Place),
-    /// Offsets fall in a segment that has no index.
+    /// Offsets decrease in a segment that has no index.
     Falls(Place),
-    /// No snapshot covers what was before this offset.
+    /// No snapshot covers the log start at this offset.
     StartNotCovered(Offset),
-    /// There is a snapshot, and nothing shows the epoch of the log.
+    /// There is a snapshot, but the log's epoch is unknown.
     NoEpoch,
 }
 
-/// How many bytes pass between two entries of an index.
+/// Log bytes between two index entries.
 const INDEX_INTERVAL: u64 = 4096;
 
-/// A segment, as far as recovery looks at it.
+/// What recovery needs to know about a segment.
 #[derive(Clone, Debug)]
 pub(super) struct Walked {
     path: Arc<Path>,
     base: Offset,
     size: u64,
-    /// The bytes up to the first batch that is damaged.
+    /// The length of the valid prefix, in bytes.
     right: u64,
-    /// The offset after the last batch in them.
+    /// The offset after the last valid batch.
     next: Option<Offset>,
-    /// Batches with which a later epoch begins than any before.
+    /// Each new highest epoch and its start offset.
     epochs: Vec<(Epoch, Offset)>,
     stop: Option<Stop>,
 }
 
-/// What ends recovery at a batch that is right by itself.
+/// Why recovery stops at an otherwise valid batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stop {
     TooFar,
@@ -119,7 +118,7 @@ impl Walked {
         Place::file(Arc::clone(&self.path)).at(Position(self.right)).offset(self.next.unwrap_or(self.base))
     }
 
-    /// Cuts what is damaged; nothing when nothing is.
+    /// Truncates to the valid prefix. Returns `None` if the segment is intact.
     fn cut(&mut self, later: usize) -> Option<KafkaCut> {
         if self.right >= self.size {
             return None;
@@ -128,13 +127,13 @@ impl Walked {
         Some(KafkaCut { place: self.place(), segments: later })
     }
 
-    /// Cuts all of it.
+    /// Marks the whole segment for truncation.
     fn empty(&mut self) {
         (self.right, self.next) = (0, None);
     }
 }
 
-/// Where each epoch begins, as a node knows it.
+/// The node's leader epoch cache: each epoch and its start offset.
 struct Epochs(Vec<(Epoch, Offset)>);
 
 impl Epochs {
@@ -142,7 +141,7 @@ impl Epochs {
         self.0.last().map(|last| last.0)
     }
 
-    /// Learns the epochs of a segment. The file may know later ones than the log has.
+    /// Adds a segment's epochs. `leader-epoch-checkpoint` may have later ones than the log.
     fn learn(&mut self, segment: &Walked) {
         for &(epoch, start) in &segment.epochs {
             if self.latest().is_none_or(|latest| epoch > latest) {
@@ -157,7 +156,7 @@ impl Epochs {
     }
 }
 
-/// The files of a directory that count.
+/// The files that matter for recovery.
 #[derive(Default)]
 struct Names {
     segments: BTreeMap<Offset, Option<PathBuf>>,
@@ -186,7 +185,7 @@ impl Names {
             } else if name == segment_name(base) {
                 names.segments.insert(base, Some(path));
             } else if name.ends_with(".log") {
-                // It opens the file that should have this name, and makes it.
+                // Kafka opens the correctly formatted name instead, creating that file.
                 names.segments.entry(base).or_default();
             }
         }
@@ -195,7 +194,7 @@ impl Names {
 }
 
 impl Recovery {
-    /// Opens a directory. `known` gives the segments that were walked already.
+    /// Recovers a directory. `known` supplies segments that were already scanned.
     pub(super) fn of_folder(
         storage: &Files,
         folder: &Path,
@@ -214,11 +213,11 @@ impl Recovery {
         Ok(recovery)
     }
 
-    /// Opens segments, each with whether its index is there.
+    /// Recovers segments, each paired with whether its index exists.
     fn of_segments(segments: Vec<(bool, Walked)>, epochs: &mut Epochs) -> Result<Self, Refusal> {
         let mut recovery = Self::default();
         let mut left = Vec::new();
-        // One without its index is recovered when it is loaded, and takes no other with it.
+        // A segment without an index is recovered on load, and truncating it does not delete later ones.
         for (indexed, mut segment) in segments {
             match segment.stop {
                 Some(Stop::TooFar) => return Err(Refusal::TooFar(segment.place())),
@@ -284,7 +283,7 @@ pub(super) fn end_of(storage: &Files, path: &Path, base: Offset) -> Option<Offse
 
 /// Walks a file that was not read as part of the log.
 fn walk(storage: &Files, path: &Path, base: Offset) -> Walked {
-    /// More than a segment of metadata may have.
+    /// Exceeds the maximum size of a metadata segment.
     const LIMIT: u64 = 2 << 30;
     let shared: Arc<Path> = path.into();
     let source = Source::new();
@@ -296,28 +295,28 @@ fn walk(storage: &Files, path: &Path, base: Offset) -> Walked {
     Walked::of(&shared, base, size, scan.entries.iter())
 }
 
-/// What a node would open of a directory in which no log was found.
+/// Simulates recovery of a directory in which no log was found.
 ///
 /// # Errors
-/// When it would not start.
+/// The outer error if the path cannot be opened; the inner one if the node would not start.
 pub fn recover(folder: &Path, options: &Options) -> crate::error::Result<Result<Recovery, Refusal>> {
     let storage = options.storage(folder)?;
     let epochs = epochs_of(&storage, folder);
     Ok(Recovery::of_folder(&storage, folder, epochs, |_, _| None))
 }
 
-/// Those of `leader-epoch-checkpoint`; nothing when it does not read.
+/// The entries of `leader-epoch-checkpoint`; `None` if it cannot be parsed.
 pub(super) fn epochs_of(storage: &Files, folder: &Path) -> Option<Vec<(Epoch, Offset)>> {
     match LeaderEpochs::load(storage, folder) {
         Ok(file) => Some(file.map(|file| file.entries).unwrap_or_default()),
-        // What this user may not read, Kafka may.
+        // Kafka may have access even if this user does not.
         Err(Unread::Denied(_)) => Some(Vec::new()),
         Err(Unread::Bad(_)) => None,
     }
 }
 
 impl Log {
-    /// What a node would open of its directory; nothing when it was given as one file.
+    /// Simulates recovery of its directory; `None` if a single file was opened.
     pub fn recovery(&self) -> Option<Result<Recovery, Refusal>> {
         let folder = self.folder()?;
         let epochs = epochs_of(&self.storage, folder);

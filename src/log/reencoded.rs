@@ -1,5 +1,5 @@
-//! Values that are read in place of those of records: the same record in a layout that the readers above
-//! have. What they mean is not known here; the record keeps its place, and so its origin.
+//! Substitute record values, re-encoded in a layout that the typed readers support. They are opaque here, and the
+//! record keeps its position and origin.
 
 use super::Log;
 use crate::source::{BufferId, RecordRef};
@@ -9,13 +9,13 @@ use std::sync::{PoisonError, RwLock};
 
 #[derive(Debug, Default)]
 pub(super) struct StandIns {
-    /// Whether there is any, so that logs without one never take the lock.
+    /// Lets logs without substitutes skip the lock.
     any: AtomicBool,
     by_record: RwLock<BTreeMap<RecordRef, BufferId>>,
 }
 
 impl Log {
-    /// The value that substitutes for that of a record.
+    /// The record's substitute value, if any.
     #[inline]
     pub fn stand_in(&self, at: RecordRef) -> Option<&[u8]> {
         if !self.stand_ins.any.load(Ordering::Acquire) {
@@ -26,7 +26,7 @@ impl Log {
         Some(self.source.bytes(buffer))
     }
 
-    /// Has a value stand in for that of a record, unless one does; the value that does.
+    /// Sets the record's substitute value unless it has one, and returns the value in effect.
     pub fn set_stand_in(&self, at: RecordRef, value: Vec<u8>) -> &[u8] {
         let by_record = self.stand_ins.by_record.write();
         let mut by_record = by_record.unwrap_or_else(PoisonError::into_inner);

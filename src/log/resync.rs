@@ -1,5 +1,5 @@
-//! Looks for batches in bytes that no trusted length leads to, by their shape and their CRC. What it
-//! finds is offered, never applied: only its CRC vouches for it.
+//! Searches past damage for batches, by header plausibility and CRC. Only the CRC validates the results, so they are
+//! reported but not applied by default.
 
 use super::batch::{BatchHeader, CRC_FROM, Codec, HEADER, LEAST_SIZE_V2, MAGIC_AT, total_length};
 use super::span_crc::SpanCrc;
@@ -10,7 +10,7 @@ use crate::problem::Offered;
 /// What a search found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Resync {
-    /// Batches with a right CRC, in the order of the file, at most [`KEPT`].
+    /// Batches with a valid CRC, in file order; at most [`KEPT`].
     pub(crate) batches: Vec<Offered>,
     /// How many there are, kept or not.
     pub(crate) count: u64,
@@ -19,7 +19,7 @@ pub(crate) struct Resync {
 /// How many batches of a file are kept, so that hostile input cannot fill the memory.
 const KEPT: usize = 1000;
 
-/// Searches a file from a byte on.
+/// Searches a file starting at position `from`.
 pub(crate) fn search(file: &[u8], from: usize) -> Resync {
     search_up_to(file, from, KEPT)
 }
@@ -52,25 +52,24 @@ fn search_up_to(file: &[u8], from: usize, kept: usize) -> Resync {
     found
 }
 
-/// Something with the shape of a batch of magic 2.
+/// Bytes that look like a batch of magic 2.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Candidate<'a> {
-    /// The byte where it begins.
     pub(crate) at: usize,
     pub(crate) header: BatchHeader,
-    /// As many of its bytes as there are.
+    /// Its bytes, possibly truncated.
     pub(crate) bytes: &'a [u8],
     pub(crate) state: State,
 }
 
-/// How much of a batch is there.
+/// Whether a candidate is intact.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum State {
-    /// All of it: the CRC is right.
+    /// Complete, with a valid CRC.
     Whole,
-    /// As many bytes as it announces, and their CRC is this one, not the stored one.
+    /// Complete, but this computed CRC differs from the stored one.
     Wrong(u32),
-    /// The bytes end before it does.
+    /// The input ends inside the batch.
     Cut,
 }
 
@@ -80,8 +79,8 @@ impl Candidate<'_> {
         i64::from(self.header.count) == i64::from(self.header.last_offset_delta).saturating_add(1)
     }
 
-    /// Whether it is hardly anything else than a batch, although no CRC says so: every field of the
-    /// header has a value that Kafka writes, and its first record begins as one.
+    /// Whether it is almost certainly a batch even without a valid CRC: every header field has a value that Kafka
+    /// writes, and the first record starts plausibly.
     pub(crate) fn is_convincing(&self) -> bool {
         /// The year 2248.
         const LATEST: i64 = 1 << 43;
@@ -102,7 +101,7 @@ impl Candidate<'_> {
             && self.begins_with_a_record()
     }
 
-    /// Whether the first record begins as one, or the stream of its codec does.
+    /// Whether the body starts with a plausible record or with its codec's magic.
     fn begins_with_a_record(&self) -> bool {
         let records = self.bytes.get(HEADER as usize..).unwrap_or_default();
         match self.header.codec() {
@@ -116,7 +115,7 @@ impl Candidate<'_> {
     }
 }
 
-/// The fields of a record before its value, when they can be those of the first record of a batch.
+/// Checks that the fields before the value are plausible for a batch's first record.
 fn first_record(records: &[u8], length: u64) -> Option<()> {
     let mut c = Cursor::new(records);
     let size = u64::try_from(c.varint().ok()?).ok()?;
@@ -128,11 +127,10 @@ fn first_record(records: &[u8], length: u64) -> Option<()> {
     (attributes == 0 && time_delta >= 0 && offset_delta == 0 && size < length && key_fits).then_some(())
 }
 
-/// Finds everything from a byte on that has the shape of a batch. Where one is whole, the search goes
-/// on behind it, else one byte further on. `watch` hears now and then which byte was reached.
+/// Finds all batch candidates starting at `from`. The search resumes after an intact batch, and otherwise at the next
+/// byte. `watch` is called periodically with the current position.
 ///
-/// Time is linear in the bytes, whatever they are: a candidate costs two blocks of CRC at most,
-/// however long it claims to be (see [`SpanCrc`]).
+/// Time is linear for any input: a candidate's CRC has a bounded cost, whatever its declared length (see [`SpanCrc`]).
 pub(crate) fn candidates<'a>(
     bytes: &'a [u8],
     from: usize,
@@ -159,7 +157,7 @@ pub(crate) fn candidates<'a>(
     }
 }
 
-/// The next byte, from `at` on, that can begin a batch by its magic.
+/// The first position at or after `at` where a batch would have magic 2.
 fn next_magic(file: &[u8], at: usize) -> Option<usize> {
     let magics = file.get(at.checked_add(MAGIC_AT)?..)?;
     at.checked_add(memchr::memchr(2, magics)?)
@@ -179,9 +177,9 @@ fn candidate<'a>(bytes: &'a [u8], at: usize, crcs: &mut SpanCrc<'_>) -> Option<C
     Some(Candidate { at, header, bytes: whole, state })
 }
 
-/// The header of what may be a batch of Kafka's.
+/// Parses a header if its fields are plausible.
 fn plausible(rest: &[u8]) -> Option<BatchHeader> {
-    /// The least that a record takes: its length, five fields of a byte each, and no headers.
+    /// Minimum record size: one byte each for the length, five fields and the header count.
     const RECORD: u64 = 7;
     let header = BatchHeader::parse(rest).ok()?;
     let least = total_length(LEAST_SIZE_V2);
@@ -232,8 +230,7 @@ mod tests {
         assert_eq!(found.count, 2);
     }
 
-    /// Headers that overlap, each with all the bytes that follow for its body: by the product of both
-    /// these are 50 GB of CRC.
+    /// Overlapping headers that each declare a large body: naive checksumming would cover 50 GB.
     #[test]
     fn bytes_made_to_look_like_batches_do_not_hide_one() {
         let mut file = Vec::new();

@@ -1,10 +1,10 @@
-//! A list that grows at its end, of which older states keep their own length: what both have is shared.
+//! A persistent append-only list: old versions keep their length and share items with new ones.
 
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Items in runs that are never changed. Each run is at least twice as long as the next, so that there
-/// are few of them, and adding to a list of a million items copies few.
+/// Items in immutable runs. Each run is at least twice as long as the next, so there are few runs and appending copies
+/// little.
 #[derive(Debug)]
 pub(super) struct Runs<T>(Vec<Run<T>>);
 
@@ -14,7 +14,7 @@ struct Run<T> {
     items: Arc<Vec<T>>,
 }
 
-// Derived, it would ask for T: Clone.
+// Deriving would require T: Clone.
 impl<T> Clone for Run<T> {
     fn clone(&self) -> Self {
         Self { start: self.start, items: Arc::clone(&self.items) }
@@ -54,13 +54,12 @@ impl<T> Runs<T> {
         self.0.iter().flat_map(|run| run.items.iter())
     }
 
-    /// The items at these places, as far as there are any.
+    /// The items in `range`, clamped to the list.
     pub(super) fn range(&self, range: Range<usize>) -> impl DoubleEndedIterator<Item = &T> {
         self.slices(range).flat_map(|(_, items)| items)
     }
 
-    /// The place of the first item in a range of which `is_before` is false, if it is true of all before
-    /// that one and false of all behind; the end of the range when there is none.
+    /// Like `slice::partition_point` over `range`, but returns an index into the whole list.
     #[inline]
     pub(super) fn partition_point(&self, range: Range<usize>, mut is_before: impl FnMut(&T) -> bool) -> usize {
         let end = range.end;
@@ -72,7 +71,7 @@ impl<T> Runs<T> {
         end
     }
 
-    /// The parts of all runs that are in a range, each with the place of its first item.
+    /// The parts of the runs within `range`, each with the index of its first item.
     fn slices(&self, range: Range<usize>) -> impl DoubleEndedIterator<Item = (usize, &[T])> {
         self.0.iter().filter_map(move |run| {
             let from = range.start.max(run.start);

@@ -1,4 +1,4 @@
-//! One file as a run of batches: which bytes are batches, which are a tail, and what is wrong.
+//! Splits a file into batches and a tail, and reports damage.
 
 use super::batch::{BatchHeader, Codec, HEADER, LEAST_SIZE, LEAST_SIZE_V2, MAGIC_AT, total_length};
 use super::expand::{Limits, expand};
@@ -18,21 +18,20 @@ use std::sync::Arc;
 /// What comes after the last batch of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Tail {
-    /// Nothing.
     None,
     /// Zero bytes.
     Zero,
-    /// The beginning of a batch: what of it can be read.
+    /// A truncated batch, with the fields that are readable.
     Cut {
         base_offset: Option<Offset>,
         epoch: Option<Epoch>,
         missing: Option<u64>,
         records: Option<u64>,
         last_offset: Option<Offset>,
-        /// How many records at its beginning are whole.
+        /// The number of complete records.
         whole: u64,
     },
-    /// Something else, and why it is no batch.
+    /// Other bytes, and why they are not a batch.
     Other(String),
 }
 
@@ -52,7 +51,7 @@ pub(crate) fn scan(source: &Source, buffer: BufferId, path: &Arc<Path>, limits: 
     scan_on(source, buffer, path, limits, (Position(0), None))
 }
 
-/// Continues with the walk of a file: from a byte on, before which this batch is.
+/// Resumes a scan at position `from`. `before` is the preceding batch.
 pub(crate) fn scan_on(
     source: &Source,
     buffer: BufferId,
@@ -98,10 +97,10 @@ pub(crate) fn scan_on(
     scan
 }
 
-/// How many of these bytes are whole batches, of a file that a node is writing: what comes after them may
-/// be the beginning of the next one, and is waited for. Bytes that are none of a batch are damage, and not
-/// waited for. A last batch that is all there with a wrong CRC is waited for as well, unless it was
-/// `doubted` there before: its bytes may have been on their way. `from`: where in the file they begin.
+/// Returns how many bytes of a growing file are ready to scan. `bytes` starts at file position `from`.
+///
+/// A partial last batch is held back; bytes that cannot be a batch are damage and are not. A complete last batch with a
+/// bad CRC may still be in flight, so it is held back once, which `doubted` tracks.
 pub(super) fn whole(bytes: &[u8], from: Position, doubted: &mut Option<Position>) -> usize {
     let mut at = 0usize;
     let mut last = None;
@@ -138,7 +137,7 @@ pub(super) fn whole(bytes: &[u8], from: Position, doubted: &mut Option<Position>
     at
 }
 
-/// Whether there is memory for what a batch becomes; compressed ones are asked about elsewhere.
+/// Charges a batch to the memory budget and returns whether it fits. Compressed records are charged separately.
 fn fits(entry: &Entry, whole: &[u8], limits: &Limits) -> bool {
     limits.take_plain(|| {
         let Ok(header) = BatchHeader::parse(whole) else {
@@ -147,7 +146,7 @@ fn fits(entry: &Entry, whole: &[u8], limits: &Limits) -> bool {
         if header.codec() != Codec::None {
             return (0, 0);
         }
-        // Most records of a quiet log become nothing.
+        // Most records of an idle log are no-ops, which add nothing to the image.
         let idle = |value: &[u8]| value.starts_with(&NO_OP);
         let frame = Frame::of(&header, entry.records);
         let records = Records::new(frame, whole, HEADER as usize, header.count);
@@ -172,13 +171,13 @@ fn too_much(entry: &Entry, place: Place, size: usize) -> Problem {
     Problem::new(Code::BatchTooLarge, place.offset(entry.base_offset), words).lost(lost).kafka("has no such limit")
 }
 
-/// Looks for batches behind what could not be read.
+/// Searches for batches after the unreadable bytes.
 fn search_tail(bytes: &[u8], at: usize, scan: &mut Scan) {
     if matches!(scan.tail, Tail::None | Tail::Zero) {
         return;
     }
     scan.resync = resync::search(bytes, at.saturating_add(1));
-    // A batch that continues behind another one is not cut: its length is wrong.
+    // If another batch follows, this one is not truncated: its length is wrong.
     if let (Tail::Cut { .. }, Some(first)) = (&scan.tail, scan.resync.batches.first()) {
         scan.tail =
             Tail::Other(format!("the declared length exceeds the file, and a batch begins at byte {}", first.position));
@@ -188,11 +187,11 @@ fn search_tail(bytes: &[u8], at: usize, scan: &mut Scan) {
 enum Step {
     End,
     Tail(Tail),
-    /// Bytes of the batch, all there.
+    /// A complete batch of this many bytes.
     Batch(u32),
 }
 
-/// What is at the beginning of `rest`, after this batch.
+/// Classifies the start of `rest`. `before` is the preceding batch.
 fn step(rest: &[u8], buffer: BufferId, before: Option<&Entry>) -> Step {
     if rest.is_empty() {
         return Step::End;
@@ -250,8 +249,8 @@ fn known_by_crc(rest: &[u8], length: u32, magic: i8) -> bool {
     crc_of(whole, magic).is_some_and(|(stored, computed)| stored == computed)
 }
 
-/// The bytes that a batch takes when all records that it counts are there although it announces
-/// more bytes than there are: then its length is wrong, and it is not cut.
+/// Returns the real size of a batch whose declared length exceeds the file although all its records are present. Such a
+/// batch has a wrong length and is not truncated.
 fn overlong(rest: &[u8], buffer: BufferId) -> Option<usize> {
     let header = BatchHeader::parse(rest).ok()?;
     if header.codec() != Codec::None || header.count <= 0 {
@@ -266,7 +265,7 @@ fn overlong(rest: &[u8], buffer: BufferId) -> Option<usize> {
     (end < rest.len()).then_some(end)
 }
 
-/// What can be read of a batch of which the end is missing.
+/// Parses what remains of a truncated batch.
 fn cut(rest: &[u8], buffer: BufferId, before: Option<&Entry>) -> Tail {
     let mut c = Cursor::new(rest);
     let base_offset = c.i64().ok().map(Offset);
@@ -285,7 +284,7 @@ fn cut(rest: &[u8], buffer: BufferId, before: Option<&Entry>) -> Tail {
     }
 }
 
-/// How many records at the beginning of an uncompressed batch are there to their last byte.
+/// Counts the complete records at the start of an uncompressed batch.
 fn whole_records(rest: &[u8], buffer: BufferId) -> u64 {
     let Ok(header) = BatchHeader::parse(rest) else {
         return 0;
@@ -355,7 +354,7 @@ fn entry(
             .kafka(if stored == computed {
                 "its Raft reader stops here"
             } else {
-                // By the rule of its magic the CRC is wrong as well.
+                // The CRC is also wrong for this magic's format.
                 CUTS
             }),
         );
@@ -372,7 +371,7 @@ fn entry(
     })
 }
 
-/// A batch at a place that no length led to, as an entry; nothing when it is none.
+/// Builds the entry for a batch found by searching; `None` if it is invalid.
 pub(super) fn batch_at(
     source: &Source,
     buffer: BufferId,
@@ -407,7 +406,7 @@ pub(crate) fn tail_problem(
     }
     let problem = match &scan.tail {
         Tail::None => return None,
-        // A segment begins with its first batch: there was one.
+        // A segment starts with a batch, so the zeros have replaced data.
         Tail::Zero if scan.read_to.0 == 0 => {
             Problem::new(Code::ZeroTail, place, format!("the file contains only zeros ({bytes}): its data is lost"))
                 .severity(Severity::Error)
@@ -482,12 +481,12 @@ pub(crate) fn tail_problem(
     Some(if last { problem } else { problem.severity(Severity::Error) })
 }
 
-/// Whether what is in the tail is applied.
+/// Whether batches found in the tail are applied.
 fn applied(scan: &Scan) -> bool {
     scan.entries.iter().any(|e| e.is(Entry::OFFERED))
 }
 
-/// What the search of a tail found, in words, and the offset with which that begins.
+/// Describes the batches found in a tail, and returns their first offset.
 fn resync_words(found: &Resync, applied: bool) -> (String, Option<Offset>) {
     let (Some(first), Some(last)) = (found.batches.first(), found.batches.last()) else {
         return ("nothing can be read in the".to_owned(), None);
@@ -505,13 +504,13 @@ fn resync_words(found: &Resync, applied: bool) -> (String, Option<Offset>) {
     (words, Some(first.offsets.0))
 }
 
-/// What the first and the last record of a file say about it.
+/// A file's snapshot header and footer, if any.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Ends {
-    /// Time in the snapshot header that it begins with.
+    /// The timestamp in the snapshot header.
     pub(crate) header: Option<Timestamp>,
     pub(crate) footer: bool,
-    /// Whether Kafka takes what comes after the last batch for the end of a snapshot, and does not stop at it.
+    /// Whether Kafka treats the tail as the end of a snapshot instead of failing.
     pub(crate) quiet: bool,
 }
 
@@ -525,7 +524,7 @@ pub(crate) fn ends(source: &Source, file: &[u8], scan: &Scan) -> Ends {
         let mut c = Cursor::at(record.value()?, 2);
         Some(Timestamp(c.i64().ok()?))
     });
-    // What comes after a footer takes nothing away.
+    // Trailing bytes do not invalidate a footer.
     let footer = scan.entries.last().filter(|e| e.is(Entry::CONTROL)).is_some_and(|last| {
         let record = records(source, file, last).filter_map(Result::ok).last();
         record.and_then(|r| r.key()).and_then(control_type) == Some(4)
@@ -535,7 +534,8 @@ pub(crate) fn ends(source: &Source, file: &[u8], scan: &Scan) -> Ends {
     Ends { header, footer, quiet: is_end(rest) }
 }
 
-/// Whether Kafka takes bytes for the end of a checkpoint: fewer than offset and size of a batch, or than it announces.
+/// Whether Kafka treats these bytes as the end of a snapshot: they are too short for the offset and size fields, or for
+/// the declared size.
 // Kafka: ByteBufferLogInputStream.nextBatch, which throws at a size below that of any record and at an unknown magic.
 fn is_end(rest: &[u8]) -> bool {
     const LEAST: i32 = 14;
@@ -550,7 +550,7 @@ fn is_end(rest: &[u8]) -> bool {
 }
 
 /// The type in the key of a control record: 3 is a snapshot header, 4 a footer.
-// Kafka: ControlRecordType.parse takes every version from 0 on for 0 and ignores further bytes.
+// Kafka: ControlRecordType.parse treats any non-negative version as 0 and ignores extra bytes.
 pub fn control_type(key: &[u8]) -> Option<i16> {
     let mut c = Cursor::new(key);
     let version = c.i16().ok()?;

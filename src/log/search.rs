@@ -1,4 +1,4 @@
-//! Finds metadata directories below a directory that is none: a log directory, a node's directory, a directory of nodes.
+//! Finds metadata directories below a log directory, a node's directory, or a directory of nodes.
 
 use super::directory::peek;
 use super::kind::Content;
@@ -19,14 +19,13 @@ pub(crate) fn is_metadata_name(name: &OsStr) -> bool {
     name.as_encoded_bytes().starts_with(b"__cluster_metadata-")
 }
 
-/// Whether a directory is that of a data topic: another name, and another topic's id in its
-/// `partition.metadata`.
+/// Whether a directory belongs to a data topic, judging by its name and the id in `partition.metadata`.
 pub(crate) fn is_topic(storage: &Files, folder: &Path) -> bool {
     !folder.file_name().is_some_and(is_metadata_name)
         && partition_id(storage, folder).is_some_and(|id| id != METADATA_TOPIC)
 }
 
-/// Whether a directory directly holds segments or snapshots, and they are of a metadata log.
+/// Whether a directory directly contains metadata segments or snapshots.
 pub(crate) fn holds_metadata(storage: &Files, folder: &Path) -> bool {
     holds(storage, folder) == Holds::Metadata
 }
@@ -36,9 +35,9 @@ pub(crate) fn holds_metadata(storage: &Files, folder: &Path) -> bool {
 enum Holds {
     /// Segments or snapshots of a metadata log: by the directory's name, or by the content of one of them.
     Metadata,
-    /// None of them.
+    /// No metadata files.
     Other,
-    /// The user who asks may not look.
+    /// Permission denied.
     Closed,
 }
 
@@ -68,21 +67,20 @@ fn holds(storage: &Files, folder: &Path) -> Holds {
     holds
 }
 
-/// What a search for metadata directories came to.
+/// The result of a search for metadata directories.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Below {
     /// The metadata directories, in the order of their names.
     pub folders: Vec<PathBuf>,
-    /// Directories that the user who asks may not look into: metadata may be there.
+    /// Directories that the current user cannot read, which may contain metadata.
     pub closed: Vec<PathBuf>,
 }
 
-/// The metadata directories below a path: the directory itself when it is one, else those directly in it, in
-/// its directories, and in log directories up to three levels down; in an archive at any depth.
+/// Finds metadata directories: the path itself, or else its children and grandchildren and those in log directories up
+/// to three levels down. Archives are searched to any depth.
 ///
 /// # Errors
-/// When the directory itself cannot be listed, or nothing is found where the user who asks may look, and there
-/// are others.
+/// When the path cannot be listed, or nothing is found and some directories are inaccessible.
 pub fn metadata_folders(path: &Path, options: &Options) -> Result<Below> {
     let storage = options.storage(path)?;
     if holds_metadata(&storage, path) {
@@ -91,7 +89,7 @@ pub fn metadata_folders(path: &Path, options: &Options) -> Result<Below> {
     below(&storage, path)
 }
 
-/// Those below a directory that is none.
+/// Searches below a path that is not itself a metadata directory.
 pub(crate) fn below(storage: &Files, path: &Path) -> Result<Below> {
     if let Some(archive) = storage.archive() {
         return Ok(Below { folders: below_in(archive, storage, path), closed: Vec::new() });
@@ -105,7 +103,7 @@ pub(crate) fn below(storage: &Files, path: &Path) -> Result<Below> {
     }
 }
 
-/// Each directory once, without links where that goes: those may lead to one in several ways, and in circles.
+/// Removes duplicates caused by symlinks and symlink cycles, preferring paths without symlinks.
 fn once(path: &Path, folders: Vec<PathBuf>) -> Vec<PathBuf> {
     let real = |folder: &Path| folder.canonicalize().ok();
     let top = real(path);
@@ -121,8 +119,7 @@ fn once(path: &Path, folders: Vec<PathBuf>) -> Vec<PathBuf> {
     folders
 }
 
-/// The directories on disk that have a file of a name: the directory itself, and those as far down as metadata
-/// directories are looked for.
+/// Finds the directories on disk that contain the file `name`, from `folder` down to the metadata search depth.
 pub(crate) fn with_file(folder: &Path, name: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut level = vec![folder.to_path_buf()];
@@ -158,8 +155,8 @@ fn below_in(archive: &Archive, storage: &Files, path: &Path) -> Vec<PathBuf> {
     folders.filter(|f| holds_metadata(storage, f)).collect()
 }
 
-/// A metadata directory of any name is found two levels down. Where clusters, nodes and log directories are between, it
-/// is found by its own: that takes no look into directories which are further down.
+/// A metadata directory with any name is found two levels down. Deeper ones (under cluster, node and log directories)
+/// need the standard name, which avoids listing deeper directories.
 const DEPTH: u32 = 2;
 
 fn walk(folder: &Path, depth: u32, found: &mut Below) -> std::io::Result<()> {
@@ -167,7 +164,7 @@ fn walk(folder: &Path, depth: u32, found: &mut Below) -> std::io::Result<()> {
     let mut is_log_dir = false;
     for entry in std::fs::read_dir(folder)?.filter_map(std::io::Result::ok) {
         is_log_dir |= entry.file_name() == "meta.properties";
-        // A link may lead to one. Without leave to go through this directory nothing but the type is known.
+        // A symlink may point to a directory. Without search permission here, only the entry type is available.
         let is_folder = match entry.file_type() {
             Ok(kind) if kind.is_symlink() => entry.path().is_dir(),
             kind => kind.is_ok_and(|kind| kind.is_dir()),
@@ -179,7 +176,7 @@ fn walk(folder: &Path, depth: u32, found: &mut Below) -> std::io::Result<()> {
     folders.sort();
     for path in folders {
         let named = path.file_name().is_some_and(is_metadata_name);
-        // Beside the metadata a log directory has directories of topics alone, and every disk has a lost+found.
+        // A log directory's other subdirectories are all topics, and every disk has a lost+found.
         let matters = !is_log_dir && !path.ends_with("lost+found");
         if depth == DEPTH && !named {
             let below = path.join(METADATA_FOLDER);
@@ -195,11 +192,11 @@ fn walk(folder: &Path, depth: u32, found: &mut Below) -> std::io::Result<()> {
         }
         match holds(&Files::Disk, &path) {
             Holds::Metadata => found.folders.push(path),
-            // Whoever opens it hears why it cannot be read.
+            // Opening it will report the permission error.
             Holds::Closed if named => found.folders.push(path),
             Holds::Closed if matters => found.closed.push(path),
             Holds::Other if depth < DEPTH => {
-                // One that went meanwhile holds nothing.
+                // Ignore a directory that was deleted in the meantime.
                 let _ = walk(&path, depth.saturating_add(1), found);
             }
             Holds::Closed | Holds::Other => {}

@@ -1,4 +1,4 @@
-//! A node's `server.properties`: what a cluster knows and its log does not hold.
+//! A node's `server.properties`, for settings that are not in the log.
 
 use crate::error::{Error, ErrorKind, Place, Result};
 use crate::text::properties;
@@ -10,25 +10,24 @@ use std::sync::Arc;
 /// The key of the static voters.
 pub const STATIC_VOTERS: &str = "controller.quorum.voters";
 
-/// No such file is ever near this size.
+/// Far larger than any real file.
 const LIMIT: u64 = 16 << 20;
 
 /// A `server.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerProperties {
-    /// The file.
     pub path: Arc<Path>,
     all: BTreeMap<String, String>,
 }
 
 impl ServerProperties {
-    /// Reads one.
+    /// Reads and parses the file.
     ///
     /// # Errors
-    /// When the file cannot be read, or is no properties file.
+    /// When it cannot be read, or is not a properties file.
     pub fn read(path: &Path) -> Result<Self> {
         let io = |error| Error::new(ErrorKind::Io(error), Place::file(path));
-        // Opening a pipe would wait for a writer for ever.
+        // Opening a pipe could block forever.
         if !path.metadata().map_err(io)?.is_file() {
             return Err(io(std::io::Error::other("not a regular file")));
         }
@@ -39,7 +38,7 @@ impl ServerProperties {
         let parsed = if bytes.len() as u64 > LIMIT {
             Err(format!("more than {LIMIT} bytes"))
         } else {
-            // Java: Properties.load takes every byte for a character; comments of people are often UTF-8.
+            // Java: Properties.load reads one character per byte, but comments are often UTF-8.
             match std::str::from_utf8(&bytes) {
                 Ok(text) => properties(text),
                 Err(_) => properties(&bytes.iter().copied().map(char::from).collect::<String>()),
@@ -54,15 +53,14 @@ impl ServerProperties {
         self.all.keys().map(String::as_str)
     }
 
-    /// The value of a key.
     pub fn get(&self, key: &str) -> Option<&str> {
         self.all.get(key).map(String::as_str)
     }
 
-    /// The ids in `controller.quorum.voters`; none when it is not set.
+    /// The ids in `controller.quorum.voters`; empty if it is not set.
     ///
     /// # Errors
-    /// When it is no list of voters.
+    /// When the value is not a valid voter list.
     pub fn static_voters(&self) -> Result<Vec<i32>> {
         let Some(text) = self.get(STATIC_VOTERS) else {
             return Ok(Vec::new());
@@ -75,10 +73,10 @@ impl ServerProperties {
     }
 }
 
-/// The ids in a list of voters: `1@host:9093,2@host:9093`, or just `1,2`. Empty when nothing is in it.
+/// Parses the ids in a possibly empty voter list: `1@host:9093,2@host:9093`, or just `1,2`.
 ///
 /// # Errors
-/// When an entry does not begin with an id, or an id comes twice; in words.
+/// When an entry does not start with an id, or an id is repeated.
 // Kafka: QuorumConfig.parseVoterConnections.
 pub fn voter_ids(text: &str) -> std::result::Result<Vec<i32>, String> {
     let mut ids = Vec::new();

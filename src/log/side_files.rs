@@ -1,4 +1,4 @@
-//! The small files beside a metadata log. Their faults are problems, never the end of reading.
+//! The small files next to a metadata log. Errors in them are reported as problems and are never fatal.
 
 use super::BatchHeader;
 use crate::error::{Denied, Place};
@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Those that were found.
+/// The side files that were found.
 #[derive(Clone, Debug, Default)]
 pub struct SideFiles {
     /// The node's identity, from the directory or the one above it.
@@ -27,7 +27,6 @@ pub struct SideFiles {
 /// `meta.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MetaProperties {
-    /// The file.
     pub path: Arc<Path>,
     /// 0 (from ZooKeeper times) or 1.
     pub version: i32,
@@ -37,14 +36,13 @@ pub struct MetaProperties {
     pub cluster_id: Option<String>,
     /// `directory.id`, since 3.7.
     pub directory_id: Option<Uuid>,
-    /// All keys as they stand.
+    /// All properties, uninterpreted.
     pub all: BTreeMap<String, String>,
 }
 
 /// `quorum-state`, version 0 or 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QuorumState {
-    /// The file.
     pub path: Arc<Path>,
     /// 0 while kraft.version is 0, else 1.
     pub data_version: i64,
@@ -54,16 +52,15 @@ pub struct QuorumState {
     pub leader_epoch: Epoch,
     /// -1 when the node has not voted.
     pub voted_id: NodeId,
-    /// Version 1: the directory id of the candidate; none when it is zero.
+    /// Version 1: the candidate's directory id; `None` if it is zero.
     pub voted_directory_id: Option<Uuid>,
-    /// Version 0: the static voters, when they are not null.
+    /// Version 0: the static voters.
     pub current_voters: Option<Vec<NodeId>>,
 }
 
 /// `leader-epoch-checkpoint`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaderEpochs {
-    /// The file.
     pub path: Arc<Path>,
     /// Each epoch and its first offset, without those that a later entry contradicts.
     pub entries: Vec<(Epoch, Offset)>,
@@ -72,67 +69,66 @@ pub struct LeaderEpochs {
 /// `partition.metadata`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionMetadata {
-    /// The file.
     pub path: Arc<Path>,
     /// 0; Kafka reads a later one in the same way.
     pub version: i32,
-    /// That of the metadata topic has the same bytes as [`Uuid::UNASSIGNED`].
+    /// The metadata topic's id has the same bytes as [`Uuid::UNASSIGNED`].
     pub topic_id: Uuid,
 }
 
-/// Why a small file says nothing.
+/// Why a side file could not be loaded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Unread {
-    /// The user who asks may not read it, which is nothing to Kafka.
+    /// The current user lacks permission, which does not affect Kafka.
     Denied(Denied),
-    /// It does not read, for Kafka neither; why, in words.
+    /// It is unreadable or invalid, for Kafka too. Contains the reason.
     Bad(String),
 }
 
 impl MetaProperties {
-    /// Reads a `meta.properties`. Nothing when there is none, and a problem when it does not read.
+    /// Returns `None` if the file is absent or cannot be loaded, and reports a problem in the latter case.
     pub fn read(path: &Path, problems: &mut Problems) -> Option<Self> {
         read(&Files::Disk, path, problems, meta_properties)
     }
 
-    /// Reads a `meta.properties` of a disk or an archive. Nothing when there is none.
+    /// Reads the file from disk or an archive. Returns `None` if it is absent.
     ///
     /// # Errors
-    /// When it does not read.
+    /// When it cannot be read or parsed.
     pub fn load(storage: &Files, path: &Path) -> Result<Option<Self>, Unread> {
         parsed(storage, path, meta_properties).transpose()
     }
 }
 
 impl PartitionMetadata {
-    /// Reads a `partition.metadata`. Nothing when there is none, and a problem when it does not read.
+    /// Returns `None` if the file is absent or cannot be loaded, and reports a problem in the latter case.
     pub fn read(path: &Path, problems: &mut Problems) -> Option<Self> {
         read(&Files::Disk, path, problems, partition_metadata)
     }
 
-    /// Reads a `partition.metadata` of a disk or an archive. Nothing when there is none.
+    /// Reads the file from disk or an archive. Returns `None` if it is absent.
     ///
     /// # Errors
-    /// When it does not read.
+    /// When it cannot be read or parsed.
     pub fn load(storage: &Files, path: &Path) -> Result<Option<Self>, Unread> {
         parsed(storage, path, partition_metadata).transpose()
     }
 }
 
 impl LeaderEpochs {
-    /// Reads the one of a metadata directory. Nothing when there is none.
+    /// Reads the file in a metadata directory. Returns `None` if it is absent.
     pub(super) fn load(storage: &Files, folder: &Path) -> Result<Option<Self>, Unread> {
         parsed(storage, &folder.join("leader-epoch-checkpoint"), leader_epochs).transpose()
     }
 }
 
 impl SideFiles {
-    /// The cluster that the node belongs to, when its `meta.properties` is there and tells.
+    /// The cluster id from `meta.properties`, if available.
     pub fn cluster_id(&self) -> Option<&str> {
         self.meta_properties.as_ref()?.cluster_id.as_deref()
     }
 
-    /// Those of a metadata directory.
+    /// Reads the side files of a metadata directory.
     pub(crate) fn of_folder(storage: &Files, folder: &Path, problems: &mut Problems) -> Self {
         let meta = "meta.properties";
         let own = read(storage, &folder.join(meta), problems, meta_properties);
@@ -153,8 +149,8 @@ impl SideFiles {
         }
     }
 
-    /// Those beside a file that was opened by itself: all when it lies in a metadata directory, else
-    /// none, since what lies around a copied file need not belong to it.
+    /// Reads the side files for a single opened file, if it is in a metadata directory: files next to a stray copy may
+    /// be unrelated. For `bootstrap.checkpoint`, reads only `meta.properties`.
     pub(crate) fn of_file(storage: &Files, path: &Path, problems: &mut Problems) -> Self {
         let Some(folder) = path.parent() else {
             return Self::default();
@@ -171,7 +167,7 @@ impl SideFiles {
     }
 }
 
-/// The topic id of a metadata directory, which can only be one.
+/// Reads `partition.metadata` and checks that it has the metadata topic's id.
 // Kafka: UnifiedLog throws InconsistentTopicIdException.
 fn topic_id(storage: &Files, folder: &Path, problems: &mut Problems) -> Option<PartitionMetadata> {
     let path = folder.join("partition.metadata");
@@ -189,12 +185,12 @@ fn topic_id(storage: &Files, folder: &Path, problems: &mut Problems) -> Option<P
     Some(file)
 }
 
-/// None of these files is ever near this size.
+/// Far larger than any real file.
 const LIMIT: u64 = 16 << 20;
 
 type Parsed<T> = Result<T, String>;
 
-/// What a file says, or why it says nothing; nothing when there is none.
+/// Reads and parses a file. Returns `None` if it is absent.
 fn parsed<T>(
     storage: &Files,
     path: &Path,
@@ -231,7 +227,7 @@ fn read<T>(
     }
 }
 
-/// Of a small file with which a node does not start.
+/// The problem for a side file that prevents the node from starting.
 // Kafka: FileQuorumStateStore, CheckpointFile, PartitionMetadataFile and MetaPropertiesEnsemble all throw.
 fn refused(path: &Path, words: String) -> Problem {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -250,7 +246,7 @@ fn refused(path: &Path, words: String) -> Problem {
     }
 }
 
-/// That a log dir has no identity, where what else lies in it shows that the whole of it is there.
+/// Reports a missing `meta.properties` if other files show that this is a complete log directory.
 // Kafka: KafkaRaftServer.initializeLogDirs: "No readable meta.properties files found".
 fn nameless(storage: &Files, folder: &Path) -> Problems {
     let mut problems = Problems::default();
@@ -265,7 +261,7 @@ fn nameless(storage: &Files, folder: &Path) -> Problems {
     let whole = OF_LOG_DIRS.iter().find(|name| storage.is_file(&above.join(name)));
     let replica = || {
         let mut beside = storage.list(&above).unwrap_or_default().into_iter().filter(|path| path != folder);
-        // Another copy of the metadata is none.
+        // Another copy of the metadata is not a topic partition.
         beside.any(|folder| {
             let name = folder.file_name().unwrap_or_default().to_string_lossy();
             let is_named = name.rsplit_once('-').is_some_and(|(_, number)| number.parse::<u32>().is_ok());
@@ -287,12 +283,12 @@ fn nameless(storage: &Files, folder: &Path) -> Problems {
     problems
 }
 
-/// Files that a node keeps in its log dirs, and that nobody copies for the metadata.
+/// Files that a log directory has but a metadata-only copy would not.
 const OF_LOG_DIRS: [&str; 4] =
     [".lock", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "bootstrap.checkpoint"];
 
-/// What a node reads at every start, in every role, whatever its log holds.
-// Kafka: BootstrapDirectory.read; BatchFileReader checks no CRC, and a last batch that is cut ends the file.
+/// Validates `bootstrap.checkpoint`, which a node reads at every start regardless of its role and log.
+// Kafka: BootstrapDirectory.read; BatchFileReader checks no CRC, and treats a truncated last batch as EOF.
 fn bootstrap(_: Arc<Path>, bytes: &[u8]) -> Parsed<()> {
     let (mut rest, mut has_level) = (bytes, false);
     while let Ok(header) = BatchHeader::parse(rest) {
@@ -308,12 +304,12 @@ fn bootstrap(_: Arc<Path>, bytes: &[u8]) -> Parsed<()> {
 
 const METADATA_VERSION: &[u8] = b"metadata.version";
 
-/// What an identity that reads well lacks to start a node with metadata.
+/// Reports a `meta.properties` that parses but would still prevent the node from starting.
 // Kafka: KafkaRaftServer.initializeLogDirs: "node ID not found"; MetaPropertiesEnsemble.verify: "cluster ID not
 // found", "Invalid reserved directory ID".
 fn unusable(file: &MetaProperties) -> Problems {
     let mut problems = Problems::default();
-    // That of version 1 does not read without it.
+    // Version 1 already fails to parse without it.
     if file.node_id.is_none() {
         let words = "meta.properties (version 0) has no broker.id";
         problems.push(refused(&file.path, words.to_owned()));
@@ -333,10 +329,10 @@ fn unusable(file: &MetaProperties) -> Problems {
 const IDENTITY: &str = "recreate meta.properties with version=1, and take node.id, cluster.id and directory.id from \
      the node's registration and other log directories";
 
-/// What is said of a small file without a byte.
+/// The message for an empty side file.
 pub(crate) const EMPTY: &str = "it is empty (0 bytes)";
 
-/// Refuses what a full disk or a power loss leaves.
+/// Rejects empty and all-zero files, as left by a full disk or a power loss.
 fn written(bytes: &[u8]) -> Parsed<()> {
     match bytes {
         [] => Err(EMPTY.into()),
@@ -377,7 +373,7 @@ fn meta_properties(path: Arc<Path>, bytes: &[u8]) -> Parsed<MetaProperties> {
     Ok(MetaProperties { path, version, node_id, cluster_id, directory_id, all })
 }
 
-/// What Java's patterns take for white space.
+/// Whitespace as defined by Java regexes.
 fn is_space(c: char) -> bool {
     matches!(c, ' ' | '\t' | '\n' | '\x0b' | '\x0c' | '\r')
 }
@@ -386,8 +382,8 @@ fn number<T: std::str::FromStr>(text: &str, what: &str) -> Parsed<T> {
     text.parse().map_err(|_| format!("{what} is {text:?}, not a number"))
 }
 
-// Kafka: FileQuorumStateStore reads the first line, and of that the first value; QuorumStateDataJsonConverter
-// wants every field of the version.
+// Kafka: FileQuorumStateStore reads the first JSON value of the first line; QuorumStateDataJsonConverter requires every
+// field of the version.
 fn quorum_state(path: Arc<Path>, bytes: &[u8]) -> Parsed<QuorumState> {
     written(bytes)?;
     let line = bytes.split(|b| *b == b'\n').next().unwrap_or_default();
@@ -457,7 +453,7 @@ fn leader_epochs(path: Arc<Path>, bytes: &[u8]) -> Parsed<LeaderEpochs> {
     let count: u64 = number(count, "entry count")?;
     let (mut entries, mut found): (Vec<(Epoch, Offset)>, u64) = (Vec::new(), 0);
     for line in lines {
-        // As Java splits: white space in front leaves an empty field there.
+        // Like Java's split: leading whitespace yields an empty first field.
         let mut fields = line
             .trim_end_matches(is_space)
             .split(is_space)
@@ -487,17 +483,17 @@ fn leader_epochs(path: Arc<Path>, bytes: &[u8]) -> Parsed<LeaderEpochs> {
     Ok(LeaderEpochs { path, entries })
 }
 
-/// The id that the metadata topic has everywhere.
+/// The fixed id of the metadata topic.
 // Kafka: Uuid.METADATA_TOPIC_ID.
 pub(crate) const METADATA_TOPIC: Uuid = Uuid::UNASSIGNED;
 
-/// The topic id that a directory's `partition.metadata` gives, when it reads.
+/// The topic id in a directory's `partition.metadata`, if readable.
 pub(crate) fn partition_id(storage: &Files, folder: &Path) -> Option<Uuid> {
     let path = folder.join("partition.metadata");
     read(storage, &path, &mut Problems::default(), partition_metadata).map(|p| p.topic_id)
 }
 
-// Kafka: PartitionMetadataFile goes by the order of the lines, and not by their names.
+// Kafka: PartitionMetadataFile relies on line order and ignores the key names.
 fn partition_metadata(path: Arc<Path>, bytes: &[u8]) -> Parsed<PartitionMetadata> {
     written(bytes)?;
     let text = std::str::from_utf8(bytes).map_err(|e| e.to_string())?;

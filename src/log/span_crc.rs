@@ -1,22 +1,21 @@
-//! CRC-32C of any run of bytes, in a time that does not grow with the run.
+//! CRC-32C of any byte range, in time independent of its length.
 //!
-//! A CRC is linear: that of a run follows from those of everything up to its begin and to its end.
-//! Those are kept once a block, so a run costs two blocks at most, and the blocks cost one pass over
-//! the bytes.
+//! CRCs are linear, so a range's CRC follows from the prefix CRCs at its start and end. These are cached per block in
+//! one pass, after which a long range costs at most two blocks.
 
 use crate::bytes::{crc32c, crc32c_append};
 use std::ops::Range;
 use std::sync::OnceLock;
 
-/// Bytes of a block.
+/// Block size in bytes.
 const BLOCK: usize = 1 << 10;
-/// Runs of fewer bytes are computed as they are.
+/// Shorter ranges are checksummed directly.
 const SHORT: usize = 4 * BLOCK;
 
-/// CRCs of runs of the same bytes.
+/// Computes CRCs of ranges of one slice.
 pub(crate) struct SpanCrc<'a> {
     bytes: &'a [u8],
-    /// Of all bytes up to each block's begin, as far as it was needed.
+    /// The prefix CRC at the start of each block, computed lazily.
     prefixes: Vec<u32>,
 }
 
@@ -25,7 +24,7 @@ impl<'a> SpanCrc<'a> {
         Self { bytes, prefixes: vec![0] }
     }
 
-    /// The CRC of a run; nothing when it goes beyond the bytes.
+    /// The CRC of a range; `None` if it is out of bounds.
     pub(crate) fn of(&mut self, run: Range<usize>) -> Option<u32> {
         let whole = self.bytes.get(run.clone())?;
         if whole.len() < SHORT {
@@ -54,7 +53,7 @@ impl<'a> SpanCrc<'a> {
 const POLYNOMIAL: u32 = 0x82f6_3b78;
 /// The polynomial 1, reflected.
 const ONE: u32 = 1 << 31;
-/// How many numbers of blocks each of the two tables has: together they reach 4 GiB.
+/// Entries in each of the two power tables. Together they cover 4 GiB.
 const STEPS: usize = 1 << 11;
 
 /// What a CRC becomes when this many blocks of zeros follow.
@@ -81,7 +80,7 @@ fn shifted(crc: u32, blocks: usize) -> Option<u32> {
     }
 }
 
-/// The product of two polynomials modulo that of the CRC.
+/// Multiplies two polynomials modulo the CRC polynomial.
 fn product(a: u32, mut b: u32) -> u32 {
     let mut sum = 0;
     for bit in (0..32).rev() {

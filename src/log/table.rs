@@ -1,4 +1,4 @@
-//! The table of batches: a small entry each, and the batch as it is shown, read again from its bytes.
+//! The batch table: a compact entry per batch, and a full view that is reparsed on demand.
 
 use super::batch::{BatchHeader, CRC_FROM, HEADER};
 use super::file::LogFile;
@@ -12,8 +12,7 @@ use crate::source::{BufferId, Source};
 use std::path::Path;
 use std::sync::Arc;
 
-/// A batch in the table: what is needed to find a record's batch and to know its trust. The rest is
-/// read again from the bytes.
+/// Just enough to find a record's batch and know whether it is trusted. The rest is reparsed from the bytes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Entry {
     pub(crate) base_offset: Offset,
@@ -22,13 +21,13 @@ pub(crate) struct Entry {
     pub(crate) length: u32,
     pub(crate) last_offset_delta: i32,
     pub(crate) epoch: Epoch,
-    /// Of the file, or of the decompressed records.
+    /// The buffer of the file, or of the decompressed records.
     pub(crate) records: BufferId,
     pub(crate) flags: u8,
 }
 
 impl Entry {
-    /// The stored CRC is that of the bytes.
+    /// The CRC is valid.
     pub(crate) const CRC: u8 = 1;
     pub(crate) const CONTROL: u8 = 2;
     /// Decompressed into a buffer of its own.
@@ -37,11 +36,11 @@ impl Entry {
     pub(crate) const ABSENT: u8 = 8;
     /// A magic other than 2.
     pub(crate) const OTHER_MAGIC: u8 = 16;
-    /// Its records are to be applied, as far as the batch is concerned.
+    /// The trust mode allows its records to be applied.
     pub(crate) const COUNTS: u8 = 32;
-    /// No trusted length leads to it.
+    /// Salvaged from the tail, not reached through trusted lengths.
     pub(crate) const OFFERED: u8 = 64;
-    /// Its end is missing.
+    /// Truncated.
     pub(crate) const CUT: u8 = 128;
 
     pub(crate) fn is(&self, flag: u8) -> bool {
@@ -52,7 +51,7 @@ impl Entry {
         self.is(Self::CRC) && !self.is(Self::OTHER_MAGIC)
     }
 
-    /// Whether it is part of the state, or would be but for an older snapshot.
+    /// Whether it may be applied, regardless of whether the snapshot covers it.
     pub(crate) fn counts(&self) -> bool {
         self.is(Self::COUNTS)
     }
@@ -73,7 +72,7 @@ impl Entry {
         BatchHeader::parse(bytes).ok()
     }
 
-    /// The bytes that hold the records, up to where they end, and where they begin.
+    /// Returns the record buffer up to the end of the batch, and the position of the first record.
     pub(crate) fn records<'a>(&self, source: &'a Source) -> (&'a [u8], usize) {
         let bytes = source.bytes(self.records);
         if self.is(Self::INFLATED) {
@@ -89,7 +88,7 @@ fn slice(bytes: &[u8], from: u64, to: u64) -> &[u8] {
     range.and_then(|(from, to)| bytes.get(from..to)).unwrap_or_default()
 }
 
-/// The stored and the computed CRC, by the rule of the magic.
+/// Returns the stored and the computed CRC, using the format of `magic`.
 pub(crate) fn crc_of(whole: &[u8], magic: i8) -> Option<(u32, u32)> {
     if magic < 2 {
         return Some((legacy::parse(whole).ok()?.crc, legacy::crc(whole)));
@@ -111,7 +110,6 @@ pub(crate) fn records<'a>(source: &'a Source, file: &[u8], entry: &Entry) -> Rec
     Records::new(frame, bytes, start, header.count)
 }
 
-/// A batch of a log.
 #[derive(Clone, Copy, Debug)]
 pub struct Batch<'a> {
     pub(super) log: &'a Log,
@@ -126,12 +124,10 @@ impl<'a> Batch<'a> {
         &self.header
     }
 
-    /// The log that it is part of.
     pub fn log(&self) -> &'a Log {
         self.log
     }
 
-    /// The file that it is in.
     pub fn file(&self) -> &'a LogFile {
         self.file
     }
@@ -141,7 +137,7 @@ impl<'a> Batch<'a> {
         self.entry.position
     }
 
-    /// Its place in the table of all batches.
+    /// Its index in the batch table.
     pub fn index(&self) -> usize {
         self.index
     }
@@ -154,18 +150,17 @@ impl<'a> Batch<'a> {
         bytes.get(from..to).unwrap_or_default()
     }
 
-    /// The CRC of its bytes, computed again.
+    /// Recomputes the CRC.
     pub fn computed_crc(&self) -> u32 {
         crc_of(self.bytes(), self.header.magic).map_or(0, |(_, computed)| computed)
     }
 
-    /// Whether the stored CRC is that of its bytes.
+    /// Whether the stored CRC matches its bytes.
     pub fn is_crc_right(&self) -> bool {
         self.entry.is(Entry::CRC)
     }
 
-    /// Whether nothing speaks against its bytes: magic 2, the CRC right, and reached by lengths that
-    /// held.
+    /// Whether it has magic 2 and a valid CRC, and was reached by following batch lengths.
     pub fn is_trusted(&self) -> bool {
         self.entry.is_trusted() && !self.entry.is(Entry::OFFERED)
     }
@@ -176,7 +171,7 @@ impl<'a> Batch<'a> {
         self.entry.counts()
     }
 
-    /// Whether its end is missing: only its first records are whole.
+    /// Whether it is truncated, so that only its first records are complete.
     pub fn is_cut(&self) -> bool {
         self.entry.is(Entry::CUT)
     }
@@ -186,8 +181,8 @@ impl<'a> Batch<'a> {
         self.file.kind.is_checkpoint()
     }
 
-    /// Whether its records are to be applied for the state: those of the snapshot, and those of the
-    /// log from [`Log::apply_from`] on. Of a batch on both sides it holds; look at the offsets then.
+    /// Whether its records are applied: those of the snapshot, and those of the log from [`Log::apply_from`] on. Also
+    /// true for a batch that straddles that offset, so callers must check record offsets.
     pub fn is_applied(&self) -> bool {
         self.counts() && (self.in_checkpoint() || self.header.last_offset() >= self.log.apply_from)
     }
@@ -202,7 +197,7 @@ impl<'a> Batch<'a> {
         self.entry.is(Entry::INFLATED)
     }
 
-    /// The bytes of one of its records, the length first, as they are in [`Batch::record_buffer`].
+    /// A record's bytes in [`Batch::record_buffer`], including the length prefix.
     pub fn bytes_of(&self, record: &Record<'_>) -> &'a [u8] {
         let (bytes, _) = self.entry.records(&self.log.source);
         let from = usize::try_from(record.reference().position().0).unwrap_or(usize::MAX);
@@ -210,17 +205,16 @@ impl<'a> Batch<'a> {
         bytes.get(from..to).unwrap_or_default()
     }
 
-    /// Its records, see there for what happens at one that cannot be read.
+    /// Iterates over the records. See [`Records`] for how errors are handled.
     pub fn records(&self) -> Records<'a> {
         records(&self.log.source, self.log.source.bytes(self.file.buffer), self.entry)
     }
 
-    /// Where it is.
     pub fn place(&self) -> Place {
         Place::file(Arc::clone(&self.file.path)).at(self.entry.position).offset(self.header.base_offset)
     }
 
-    /// Where a record of it comes from.
+    /// The origin of one of its records.
     pub fn origin(&self, record: &Record<'_>) -> Origin {
         let in_checkpoint = self.in_checkpoint();
         let kind = self.file.kind;
@@ -237,7 +231,7 @@ impl<'a> Batch<'a> {
         Origin { file: Arc::clone(&self.file.path), position, offset, epoch, time, in_checkpoint }
     }
 
-    /// That there is no record in it, which no writer of metadata does.
+    /// Returns a problem if the batch is empty, which no metadata writer produces.
     // Kafka: RecordsIterator, "Batch must contain at least one record".
     pub fn without_records(&self) -> Option<Problem> {
         let bare = self.header.count == 0 && self.bytes().len() as u64 == HEADER;
@@ -250,7 +244,7 @@ impl<'a> Batch<'a> {
         })
     }
 
-    /// What a fault of the records is as a problem.
+    /// Converts a record fault to a problem.
     pub fn fault(&self, fault: &RecordFault) -> Problem {
         let code = match fault.what {
             RecordProblem::TooFew { .. } | RecordProblem::Leftover(_) | RecordProblem::NegativeCount(_) => {
@@ -276,17 +270,16 @@ impl<'a> Batch<'a> {
         let lost = Lost { records, offsets: None, bytes };
         let words = format!("in the batch at byte {}: {fault}", self.entry.position);
         let problem = Problem::new(code, place, words);
-        // Kafka: RecordsIterator reads as many records as are counted, and wants one at least.
+        // Kafka: RecordsIterator reads the declared number of records, and requires at least one.
         if leftover && fault.index > 0 {
             return problem.kafka("reads only the declared number of records");
         }
         problem.lost(lost).kafka("its Raft reader stops at this batch")
     }
 
-    /// Walks the records and says what is wrong with their frames.
+    /// Checks the frames of all records.
     pub fn check_records(&self, problems: &mut Problems) {
-        // What an unsupported magic holds is not known, and has its problem already; so have
-        // records that could not be decompressed.
+        // These batches cannot be fully parsed, and are already reported.
         if self.entry.is(Entry::OTHER_MAGIC) || self.entry.is(Entry::ABSENT) || self.entry.is(Entry::CUT) {
             return;
         }
@@ -301,7 +294,7 @@ impl<'a> Batch<'a> {
         self.check_span(problems);
     }
 
-    /// Says what is wrong with a record that reads well: the `index`th of this batch.
+    /// Checks the offset delta and form of the batch's `index`th record.
     pub fn check_record(&self, index: i64, record: &Record<'_>, problems: &mut Problems) {
         if i64::from(record.offset_delta()) != index {
             let found = record.offset_delta().to_string();
@@ -323,7 +316,7 @@ impl<'a> Batch<'a> {
         }
     }
 
-    /// Says whether the offsets that the header spans are as many as the records that it counts.
+    /// Checks that the header's offset range matches its record count.
     pub fn check_span(&self, problems: &mut Problems) {
         // A batch without records may span offsets only in a compacted topic.
         let spanned = i64::from(self.header.last_offset_delta).saturating_add(1);
@@ -340,7 +333,6 @@ impl<'a> Batch<'a> {
         }
     }
 
-    /// Where a record of it is.
     pub fn record_place(&self, record: &Record<'_>) -> Place {
         let origin = self.origin(record);
         Place::file(origin.file).at(origin.position).offset(record.offset())
@@ -361,21 +353,21 @@ impl<'a> Batch<'a> {
         } else {
             match (record.key(), record.value()) {
                 (Some(_), _) => Some("a key in a data batch"),
-                // That there is no value is reported by whoever reads it.
+                // The decoder reports a missing value.
                 _ => None,
             }
         }
     }
 }
 
-/// Where something comes from.
+/// Where a record comes from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Origin {
     pub file: Arc<Path>,
-    /// The byte in it where the record begins, or the batch when that is compressed.
+    /// The record's position in the file, or the batch's if it is compressed.
     pub position: Position,
-    /// The offset in the log. Of a record in a checkpoint: the last offset that the snapshot
-    /// contains, -1 for one that `format` wrote or of which the end is not known.
+    /// The log offset. For a snapshot record, the snapshot's last contained offset, or -1 if `format` wrote it or its
+    /// end is unknown.
     pub offset: Offset,
     /// The epoch of the batch, or of the snapshot.
     pub epoch: Epoch,

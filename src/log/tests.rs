@@ -98,7 +98,7 @@ fn only(log: &Log) -> Problem {
     }
 }
 
-/// The problems of one segment with these bytes in a directory.
+/// Opens a directory with one segment of these bytes.
 fn of_segment(bytes: impl AsRef<[u8]>) -> Log {
     Folder::new().segment(0, bytes).open()
 }
@@ -293,7 +293,7 @@ fn a_batch_that_seems_cut_and_goes_on_behind_is_a_hole() {
         bytes.extend(&whole[..whole.len() - missing]);
         let mut file = bytes.clone();
         file.extend(&third[..]);
-        // Unless it is longer than all that is left, the cut cannot be distinguished from a wrong CRC.
+        // Truncation looks like a bad CRC unless the declared length exceeds the rest of the file.
         file[at as usize + 8..at as usize + 12].copy_from_slice(&4000i32.to_be_bytes());
         let log = of_segment(&file);
         let hole = only(&log);
@@ -402,7 +402,7 @@ fn record_counts_that_do_not_hold() {
 fn a_record_that_does_not_fit_its_length_is_skipped() {
     let mut bytes = batch(0, 1, &[NO_OP, NO_OP]);
     assert_eq!(bytes[66], 8); // length of the first value: 4
-    bytes[66] = 4; // 2: two bytes then take the place of the header count and of nothing
+    bytes[66] = 4; // now 2, which leaves two bytes over after the header count
     bytes[69] = 0;
     seal(&mut bytes);
     let log = of_segment(bytes);

@@ -1,4 +1,4 @@
-//! What other files of a directory show about its log: that it continued behind what is there now.
+//! Detects a missing log end from the other files in the directory.
 
 use super::FileKind;
 use super::chain::Opened;
@@ -11,19 +11,19 @@ use crate::source::Files;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Names of files that only a log has beside its segments.
+/// Offsets from the names of the files that accompany segments.
 #[derive(Debug, Default)]
 pub(super) struct Traces {
-    /// The last producer state snapshot: its number is the end of the log when it was made.
-    // Kafka: ProducerStateManager.takeSnapshot, at a clean shutdown and when a segment is full; whoever cuts
-    // the log deletes those behind its new end.
+    /// The latest producer state snapshot, named after the log end offset when it was taken.
+    // Kafka: ProducerStateManager.takeSnapshot runs at a clean shutdown and when a segment is full. Truncation deletes
+    // those past the new log end.
     ended: Option<(Offset, PathBuf)>,
-    /// The last index: its number is the base offset of its segment.
+    /// The latest index, named after its segment's base offset.
     index: Option<(Offset, PathBuf)>,
 }
 
 impl Traces {
-    /// Takes notice of a file of the directory.
+    /// Records the file if it is the latest producer snapshot or index so far.
     pub(super) fn note(&mut self, name: &str, path: &Path) {
         let Some((digits, extension)) = name.split_once('.') else {
             return;
@@ -42,7 +42,7 @@ impl Traces {
         }
     }
 
-    /// Says that the log continued, where nothing else says so.
+    /// Reports evidence that the log once extended further.
     pub(super) fn check(
         self,
         storage: &Files,

@@ -1,5 +1,5 @@
-//! Which batches count for the state: by default those that lengths lead to and a CRC vouches for, on
-//! request all that can be read, or those that Kafka would be left with.
+//! Decides which batches are applied: by default those reached through lengths and with a valid CRC; optionally
+//! everything readable, or only what Kafka would keep.
 
 use super::FileKind;
 use super::Log;
@@ -17,31 +17,30 @@ use crate::source::{BufferId, Source};
 use std::path::Path;
 use std::sync::Arc;
 
-/// What of a damaged log is applied. Problems are the same in each.
+/// Which parts of a damaged log are applied. The same problems are reported in every mode.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Trust {
-    /// Batches with a right CRC that lengths lead to, or that begin a segment: also those after damage.
+    /// Batches with a valid CRC that are reachable from the start of a segment, even after damage.
     #[default]
     Checked,
-    /// Everything that can be read: also batches with a wrong CRC, batches found by searching, and the
-    /// whole records of a batch that is cut.
+    /// Everything readable, including batches with a bad CRC, batches found by searching, and the complete records of a
+    /// truncated batch.
     Untrusted,
-    /// What Kafka is left with after a start: it cuts the log at its first bad batch and deletes all
-    /// later segments.
+    /// What Kafka keeps at startup: it truncates the log at the first bad batch and deletes all later segments.
     // Kafka: LogLoader, LogSegment.recover, KafkaRaftLog.createLog.
     AsKafka,
 }
 
-/// Where Kafka would cut the log.
+/// Where Kafka would truncate the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KafkaCut {
-    /// The first byte that goes, and the offset there when it is known.
+    /// The first byte removed, and its offset if known.
     pub place: Place,
-    /// How many later segments go as well.
+    /// The number of later segments deleted.
     pub segments: usize,
 }
 
-/// Adds to a scanned file what can be read of its tail.
+/// Adds the salvageable batches in a file's tail to its scan.
 pub(super) fn read_tail(source: &Source, buffer: BufferId, path: &Arc<Path>, limits: &mut Limits, scan: &mut Scan) {
     let bytes = source.bytes(buffer);
     match scan.tail {
@@ -67,7 +66,7 @@ pub(super) fn read_tail(source: &Source, buffer: BufferId, path: &Arc<Path>, lim
     }
 }
 
-/// The beginning of a batch, when it holds whole records.
+/// The entry for a truncated batch, if it has complete records.
 fn cut(file: &[u8], buffer: BufferId, at: Position, whole: u64) -> Option<Entry> {
     let rest = file.get(usize::try_from(at.0).ok()?..)?;
     let header = BatchHeader::parse(rest).ok()?;
@@ -87,7 +86,7 @@ fn cut(file: &[u8], buffer: BufferId, at: Position, whole: u64) -> Option<Entry>
     })
 }
 
-/// Marks the batches of a snapshot that count.
+/// Marks the snapshot batches that may be applied.
 pub(super) fn mark_checkpoint(file: &mut Opened, trust: Trust) {
     let mut stopped = false;
     for entry in &mut file.scan.entries {
@@ -97,8 +96,8 @@ pub(super) fn mark_checkpoint(file: &mut Opened, trust: Trust) {
     }
 }
 
-/// Marks the batches of the log that count; shows where Kafka would cut it. `none`: the first file that has the
-/// name of a segment and is none, and how many segments come before it.
+/// Marks the log batches that may be applied, and returns where Kafka would truncate. `none` is the first file that is
+/// named like a segment but is not one, with the number of segments before it.
 pub(super) fn mark_segments(segments: &mut [Opened], none: Option<(usize, Place)>, trust: Trust) -> Option<KafkaCut> {
     let mut cut: Option<KafkaCut> = None;
     let mut stopped = false;
@@ -128,7 +127,7 @@ pub(super) fn mark_segments(segments: &mut [Opened], none: Option<(usize, Place)
         }
         if cut.is_none() && file.scan.tail != Tail::None {
             let place = Place::file(Arc::clone(&file.path)).at(file.scan.read_to);
-            // In front of its first batch only the name shows the offset.
+            // Before the first batch, only the file name gives the offset.
             let named = match file.kind {
                 FileKind::Segment { base } if file.scan.read_to.0 == 0 => Some(base),
                 _ => None,
@@ -140,7 +139,7 @@ pub(super) fn mark_segments(segments: &mut [Opened], none: Option<(usize, Place)
     cut.or(none.map(to_nothing))
 }
 
-/// Another magic and records that do not decompress pass Kafka's recovery, and stop its Raft reader.
+/// Unsupported magics and bad compression pass Kafka's recovery, but stop its Raft reader.
 fn is_readable_by_kafka(entry: &Entry) -> bool {
     entry.is_trusted() && !entry.is(Entry::ABSENT)
 }
@@ -159,7 +158,7 @@ fn mark(entry: &mut Entry, trust: Trust, stopped: bool) {
 }
 
 impl Log {
-    /// How the log was read, in words, where that is not as usual.
+    /// Describes how the log was read, if that was unusual.
     pub fn trust_words(&self) -> Option<String> {
         match self.options.trust {
             Trust::Checked => self.base_words.clone(),

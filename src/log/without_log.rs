@@ -1,5 +1,5 @@
-//! Nodes that are beside the metadata directories of others and have no log themselves. Nothing is said of what
-//! was not looked at, and a node has a log when one of its log directories does.
+//! Finds nodes without a metadata log next to nodes that have one. A node has a log if any of its log directories does.
+//! Directories that were not inspected are not reported.
 
 use super::listing::Listing;
 use super::search::METADATA_FOLDER;
@@ -14,16 +14,16 @@ use std::path::{Path, PathBuf};
 pub enum NoLog {
     /// It was formatted, and nothing shows that it ever started.
     NotStarted,
-    /// It had one.
+    /// It had a log, which is now missing.
     Gone,
 }
 
-/// Whose a log directory is.
+/// The node id and cluster id of a log directory.
 type Whose = (NodeId, Option<String>);
 
-/// What a log directory has of a metadata log.
+/// Evidence of a metadata log in a log directory.
 enum Has {
-    /// A log, or perhaps one: the user who asks may not look.
+    /// A log, or an inaccessible directory that may contain one.
     Log,
     /// Only traces of one.
     Traces,
@@ -33,7 +33,7 @@ enum Has {
     Nothing,
 }
 
-/// Log dirs on disk beside those of the metadata directories that were found below a path, of nodes that have no log.
+/// Returns the on-disk log directories of nodes without a log, searching next to those `found` below `path`.
 pub fn nodes_without_log(path: &Path, found: &[PathBuf]) -> Vec<(PathBuf, NoLog)> {
     let log_dirs = found.iter().filter_map(|folder| folder.parent());
     let holders: BTreeSet<&Path> = log_dirs
@@ -41,7 +41,7 @@ pub fn nodes_without_log(path: &Path, found: &[PathBuf]) -> Vec<(PathBuf, NoLog)
         .flat_map(|log_dir| log_dir.ancestors().take_while(|dir| *dir != path && dir.starts_with(path)))
         .collect();
     let around: BTreeSet<&Path> = holders.iter().filter_map(|dir| dir.parent()).collect();
-    // Nodes of which it is known where their log is, or was.
+    // Nodes whose current or former log location is known.
     let mut known: BTreeSet<Whose> = log_dirs.filter_map(whose).collect();
     let mut without = Vec::new();
     for dir in around.into_iter().flat_map(folders) {
@@ -65,7 +65,7 @@ pub fn nodes_without_log(path: &Path, found: &[PathBuf]) -> Vec<(PathBuf, NoLog)
         }
     }
     without.sort_by(|a, b| a.0.cmp(&b.0));
-    // A link leads to one that is there by itself.
+    // Remove duplicates caused by symlinks.
     let mut real = BTreeSet::new();
     without.retain(|(dir, _)| dir.canonicalize().is_ok_and(|dir| real.insert(dir)));
     // The other log directories of a node are as format left them until a broker starts.
@@ -98,8 +98,8 @@ fn has(log_dir: &Path) -> Has {
         Err(error) if error.denied().is_some() => Has::Log,
         _ if folder.join("quorum-state").is_file() => Has::Traces,
         _ if log_dir.join(OF_BROKERS).is_file() => Has::Nothing,
-        // One that does not tell whose it is may be the second of a node that has a log. Kafka before 3.3 writes
-        // no bootstrap.checkpoint, and a copy may lack it.
+        // Require a node id, since this could otherwise be the second directory of a node that has a log. Do not
+        // require bootstrap.checkpoint: Kafka before 3.3 writes none, and a copy may lack it.
         _ if whose(log_dir).is_some() => Has::Format,
         _ => Has::Nothing,
     }

@@ -10,7 +10,7 @@ pub fn control_key(kind: i16) -> [u8; 4] {
     [0, 0, high, low]
 }
 
-/// Builds one batch. Offsets count up from the base offset, one a record.
+/// Builds one batch, with consecutive offsets from the base offset.
 #[derive(Clone, Debug)]
 pub struct BatchWriter {
     base_offset: Offset,
@@ -22,28 +22,28 @@ pub struct BatchWriter {
 }
 
 impl BatchWriter {
-    /// A batch without records. All of them get this one time, as a leader's append gives it.
+    /// Creates an empty batch. All records share `timestamp`, as in a leader's append.
     pub fn new(base_offset: Offset, epoch: Epoch, timestamp: Timestamp) -> Self {
         Self { base_offset, epoch, timestamp, attributes: 0, records: Vec::new(), count: 0 }
     }
 
-    /// With the flag that says: all records are control records.
+    /// Marks it as a control batch.
     pub fn control(self) -> Self {
         self.attributes(0x20)
     }
 
-    /// With these attribute bits, beside those already set.
+    /// Sets additional attribute bits.
     pub fn attributes(mut self, bits: i16) -> Self {
         self.attributes |= bits;
         self
     }
 
-    /// With one more record, without headers.
+    /// Adds a record without headers.
     pub fn record(self, key: Option<&[u8]>, value: Option<&[u8]>) -> Self {
         self.record_with(0, key, value, &[])
     }
 
-    /// With one more record that has a time of its own and headers; metadata logs have neither.
+    /// Adds a record with a timestamp delta and headers; metadata logs have neither.
     pub fn record_with(
         mut self,
         timestamp_delta: i64,
@@ -89,7 +89,7 @@ impl BatchWriter {
         out.extend(self.attributes.to_be_bytes());
         out.extend(self.count.saturating_sub(1).to_be_bytes());
         out.extend(self.timestamp.0.to_be_bytes()); // base
-        out.extend(self.timestamp.0.to_be_bytes()); // greatest
+        out.extend(self.timestamp.0.to_be_bytes()); // max
         out.extend((-1i64).to_be_bytes()); // producer id
         out.extend((-1i16).to_be_bytes()); // producer epoch
         out.extend((-1i32).to_be_bytes()); // base sequence
@@ -98,14 +98,14 @@ impl BatchWriter {
         seal(out.get_mut(start..).unwrap_or_default());
     }
 
-    /// The same batch with its records replaced by what a codec made of them, and the codec named.
+    /// Compresses the records using `with`, and sets the codec attribute.
     pub fn compressed(mut self, codec: i16, with: impl FnOnce(&[u8]) -> Vec<u8>) -> Self {
         self.records = with(&self.records);
         self.attributes(codec)
     }
 }
 
-/// Puts the right CRC into a batch of magic 2.
+/// Computes and stores the CRC of a magic 2 batch.
 pub fn seal(batch: &mut [u8]) {
     let crc = crc32c(batch.get(CRC_FROM as usize..).unwrap_or_default());
     if let Some(place) = batch.get_mut(17..21) {
@@ -123,8 +123,7 @@ fn put_bytes(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
     }
 }
 
-/// Builds a checkpoint: a control batch with the header, data batches, a control batch with the
-/// footer. Offsets restart at 0.
+/// Builds a snapshot: a header control batch, data batches, and a footer control batch. Offsets start at 0.
 // Kafka: RecordsSnapshotWriter.
 #[derive(Clone, Debug)]
 pub struct CheckpointWriter {
@@ -170,14 +169,14 @@ impl CheckpointWriter {
         }
     }
 
-    /// Ends the batch begun; the next record begins another.
+    /// Ends the current batch.
     pub fn flush(&mut self) {
         if let Some(batch) = self.batch.take() {
             batch.write(&mut self.out);
         }
     }
 
-    /// The bytes with the footer.
+    /// Appends the footer and returns the bytes.
     pub fn finish(mut self) -> Vec<u8> {
         self.flush();
         BatchWriter::new(self.next, self.epoch, self.written)

@@ -1,5 +1,5 @@
-//! Who log directories say they are: compared with each other as a node does at its start, and against
-//! registrations and voters.
+//! Compares the identities of log directories with each other, as a node does at startup, and with the registrations
+//! and voters.
 
 use super::judge::{Elsewhere, registered};
 use super::log_dir::{LogDir, NoIdentity};
@@ -13,7 +13,7 @@ use crate::text::{Thousands, listed, named};
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// What a node is to the cluster.
+/// The roles of a node in the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Roles {
     /// A registered broker.
@@ -25,12 +25,11 @@ pub struct Roles {
 }
 
 impl Roles {
-    /// Those of a node in an image.
     pub fn of(image: &Image, node: i32) -> Self {
         let quorum = image.quorum();
         let voter = match quorum.voters() {
             Some(set) => set.voters.iter().any(|v| v.id == NodeId(node)),
-            // In a static quorum the last leader names them.
+            // In a static quorum, the last leader change lists the voters.
             None => {
                 let last = quorum.leaders().last();
                 last.is_some_and(|last| last.voters.contains(&NodeId(node)))
@@ -43,29 +42,29 @@ impl Roles {
         }
     }
 
-    /// Whether it is any of them.
+    /// Whether the node has any role.
     pub fn any(self) -> bool {
         self.broker || self.controller || self.voter
     }
 }
 
 named! {
-    /// What the metadata says to a directory id.
+    /// The status of the directory id in the metadata.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum Standing {
         /// The broker registered it.
         Registered = "registered",
         Voter = "voter",
-        /// The node is known, and not with this directory.
+        /// The node is known, but has not registered this directory.
         Unregistered = "unregistered",
         /// The node is not known.
         UnknownNode = "unknown-node",
-        /// Nothing: it has no id, the metadata names none for its node, or there is no metadata.
+        /// Unknown: the directory has no id, the metadata lists none for its node, or there is no metadata.
         Untold = "untold",
     }
 }
 
-/// Finds how a log directory of a node relates to an image.
+/// Looks up a node's log directory in the image.
 pub(super) fn standing(image: &Image, node: Option<i32>, dir: &LogDir) -> Standing {
     let Some(node) = node else {
         return Standing::Untold;
@@ -83,20 +82,20 @@ pub(super) fn standing(image: &Image, node: Option<i32>, dir: &LogDir) -> Standi
     }
     match voter_directory(image, node) {
         Some(voter) if voter == id => Standing::Voter,
-        // The log directory of the metadata alone is none of a broker's log.dirs.
+        // A dedicated metadata.log.dir is not in the broker's log.dirs.
         _ if dir.metadata.is_some() && dir.folders.is_empty() => Standing::Untold,
         _ if registered.is_empty() => Standing::Untold,
         _ => Standing::Unregistered,
     }
 }
 
-/// Whether an image would know a node: controllers register from 3.7-IV0 on, and leaders name voters.
+/// Whether every node should appear in the image: controllers register from 3.7-IV0 on, and leader changes list voters.
 fn known_by_registration(image: &Image) -> bool {
     let level = image.features().metadata_version().map(|(level, _)| level);
     level.is_some_and(|level| level >= levels::CONTROLLERS_REGISTER) || !image.quorum().leaders().is_empty()
 }
 
-/// The directory that a voter of a dynamic quorum has, when that is known.
+/// The directory id of a voter in a dynamic quorum, if known.
 fn voter_directory(image: &Image, node: i32) -> Option<Uuid> {
     let voters = &image.quorum().voters()?.voters;
     let voter = voters.iter().find(|v| v.id == NodeId(node))?;
@@ -107,10 +106,10 @@ fn at(dir: &LogDir) -> Place {
     Place::file(dir.path.join("meta.properties").as_path())
 }
 
-/// The level from which on a replica has a directory: 3.7-IV2. Below it no log directory needs an id.
+/// The first level that assigns replicas to directories: 3.7-IV2. Below it, log directories need no id.
 const DIRECTORIES: i16 = 17;
 
-/// Whether log directories should have an id, as far as an image shows.
+/// Whether log directories should have an id. True if the level is unknown.
 pub(super) fn wants_ids(image: Option<&Image>) -> bool {
     let level = image.and_then(|image| image.features().metadata_version());
     level.is_none_or(|(level, _)| level >= DIRECTORIES)
@@ -118,8 +117,7 @@ pub(super) fn wants_ids(image: Option<&Image>) -> bool {
 
 const REFUSES: &str = "refuses to start with these log directories";
 
-/// Holds the log directories of one node against each other, and against the node that they should be of. Reports
-/// whether it starts with them.
+/// Compares a node's log directories with each other and with the expected ids. Returns whether the node can start.
 // Kafka: MetaPropertiesEnsemble.verify, KafkaRaftServer.initializeLogDirs.
 pub(super) fn ensemble(
     dirs: &[&LogDir],
@@ -205,8 +203,7 @@ pub(super) fn ensemble(
     starts
 }
 
-/// Finds directory ids that several log directories have, of whatever nodes. Returns the nodes that do not start
-/// for it.
+/// Reports duplicate directory ids, within or across nodes. Returns the nodes that refuse to start as a result.
 pub(super) fn repeated_ids(dirs: &[LogDir], nodes: &[Option<i32>], problems: &mut Problems) -> Vec<Option<i32>> {
     let mut refusing = Vec::new();
     let mut seen: BTreeMap<Uuid, (&LogDir, Option<i32>)> = BTreeMap::new();
@@ -231,8 +228,8 @@ pub(super) fn repeated_ids(dirs: &[LogDir], nodes: &[Option<i32>], problems: &mu
     refusing
 }
 
-/// Holds the log directories of one node against its registrations and the voters. Reports whether a broker can register
-/// with them.
+/// Compares a node's log directories with its registrations and the voters. Returns whether a broker can register with
+/// them.
 pub(super) fn registration(
     state: &State,
     node: i32,
@@ -252,13 +249,13 @@ pub(super) fn registration(
     let is_foreign = |dir: &LogDir| dir.id().is_some_and(owned);
     for dir in dirs.iter().filter(|dir| dir.properties().is_some()) {
         for problem in of_log_dir(state, (NodeId(node), dir.id()), dir.metadata.is_some()) {
-            // What is wrong with the metadata is so for each node.
+            // A problem in the metadata is the same for every node, so report it once.
             if !problems.kept().contains(&problem) {
                 problems.push(problem);
             }
         }
     }
-    // What is missing is in another machine, too.
+    // With another broker's disk here, the missing directories are in another machine too.
     if dirs.iter().any(|dir| is_foreign(dir)) {
         return false;
     }
@@ -289,7 +286,7 @@ pub(super) fn registration(
                 .kafka("registers it at the next start of the broker"),
         );
     }
-    // A log directory that does not tell its id may be the one.
+    // A log directory with an unknown id may be the missing one.
     let all_tell = dirs.iter().all(|dir| dir.properties().is_some());
     for id in registered(image, node) {
         if !all_tell || dirs.iter().any(|dir| dir.id() == Some(id)) {
@@ -318,7 +315,7 @@ pub(super) fn registration(
     true
 }
 
-/// The nodes that there are, the first of them.
+/// Lists the first few registered brokers and controllers.
 fn known_nodes(image: &Image) -> String {
     const SHOWN: usize = 10;
     let list = |ids: Vec<i32>| {

@@ -1,8 +1,7 @@
-//! Each directory of a node's log directories against the metadata, and the replicas that have none.
+//! Compares a node's partition directories with the metadata, and finds replicas without a directory.
 //!
-//! Follows what a broker does at its start: `LogManager.loadLog` with the stray rule of
-//! `BrokerMetadataPublisher`, then `recoverAbandonedFutureLogs`, then `ReplicaManager`, which makes what is
-//! missing.
+//! Follows broker startup: `LogManager.loadLog` with the stray rule of `BrokerMetadataPublisher`, then
+//! `recoverAbandonedFutureLogs`, then `ReplicaManager`, which creates missing replicas.
 
 use super::known::Known;
 use super::log_dir::{Found, LogDir, TopicId};
@@ -17,37 +16,37 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 named! {
-    /// What a directory is.
+    /// The classification of a partition directory.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum Class {
         /// A replica that belongs here.
         Right = "right",
-        /// A replica of this broker that the metadata has in another of its directories.
+        /// A replica of this broker that is assigned to another of its log directories.
         WrongDirectory = "wrong-directory",
         /// One of several directories of one partition.
         Duplicate = "duplicate",
-        /// Its name is that of another topic than its topic id.
+        /// Its name and its topic id refer to different topics.
         Misnamed = "misnamed",
-        /// Of an older topic of the name: the topic was deleted and created anew.
+        /// Belongs to an older topic of the same name, which was deleted and recreated.
         Recreated = "recreated",
-        /// Of a topic that the metadata does not have.
+        /// The topic is not in the metadata.
         UnknownTopic = "unknown-topic",
-        /// Of a partition that its topic does not have.
+        /// The topic has no such partition.
         UnknownPartition = "unknown-partition",
-        /// Of a partition that has its replicas on other brokers.
+        /// The partition's replicas are on other brokers.
         NotAReplica = "not-a-replica",
-        /// Without a `partition.metadata`.
+        /// Has no `partition.metadata`.
         NoTopicId = "no-topic-id",
-        /// With a `partition.metadata` that does not read.
+        /// Its `partition.metadata` cannot be parsed.
         BadTopicId = "bad-topic-id",
-        /// A link, or a directory that may not be read.
+        /// A symlink, or an unreadable directory.
         Unread = "unread",
-        /// A copy in the making, for a move between disks.
+        /// A future replica, for a move between disks.
         Future = "future",
-        /// Put aside by a broker.
+        /// Renamed to `-stray` by a broker.
         Stray = "stray",
         Delete = "delete",
-        /// There is no metadata to hold it against, or its node is not known.
+        /// There is no metadata to compare it with, or its node is unknown.
         Unjudged = "unjudged",
     }
 }
@@ -62,27 +61,25 @@ named! {
         PutsAside = "puts-aside",
         Leaves = "leaves",
         Deletes = "deletes",
-        /// Makes this copy the replica.
+        /// Promotes the future replica.
         TakesOver = "takes-over",
-        /// Goes on copying into it.
+        /// Continues copying into it.
         GoesOn = "goes-on-copying",
-        /// Takes its whole log dir for failed.
+        /// Marks the whole log directory as failed.
         FailsDirectory = "fails-directory",
         /// Does not start.
         Refuses = "refuses",
-        /// Nothing can be told.
+        /// Cannot be predicted.
         Unknown = "unknown",
     }
 }
 
-/// What a directory is and what becomes of it.
+/// A directory's classification, and what a broker does with it at startup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Judgement {
     pub class: Class,
-    /// What a broker does with it.
     pub at_start: AtStart,
-    /// What the metadata has instead: the topic id that the name has now, or the directory that the
-    /// replica is assigned to.
+    /// The id that the metadata expects: the current id of the topic with this name, or the assigned directory.
     pub wanted: Option<Uuid>,
 }
 
@@ -94,32 +91,32 @@ pub struct Missing {
     pub partition: i32,
     /// The directory that it is assigned to; may be a reserved id.
     pub directory: Uuid,
-    /// What becomes of its records.
+    /// Whether and how its records are recovered.
     pub refill: Refill,
-    /// Whether a copy in the making takes its place at the next start.
+    /// Whether a future replica replaces it at the next start.
     pub copy: bool,
-    /// The directory that still has its data, put aside or about to be deleted.
+    /// A `-stray` or `-delete` directory that still has its data.
     pub aside: Option<(PathBuf, Suffix)>,
 }
 
-/// Replicas that are assigned to a registered directory which is none of these.
+/// Replicas assigned to a registered directory that is not among those given.
 #[derive(Debug, Default)]
 pub(super) struct Elsewhere {
     pub(super) count: u64,
-    /// The first of those whose records nobody else has.
+    /// The first few partitions with no other complete replica.
     pub(super) last_copies: Vec<String>,
 }
 
 /// What a node's log directories hold and lack.
 #[derive(Debug, Default)]
 pub(super) struct Judged {
-    /// Of each directory of each log directory, in their order.
+    /// Indexed by log directory, then by partition directory.
     pub(super) folders: Vec<Vec<Judgement>>,
     pub(super) missing: Vec<Missing>,
     pub(super) elsewhere: BTreeMap<Uuid, Elsewhere>,
 }
 
-/// Judges the log directories of one node.
+/// Checks the log directories of one node.
 pub(super) fn judge(node: Option<i32>, dirs: &[&LogDir], known: Option<&Known>) -> Judged {
     let image = known.map(|known| known.state.image()).zip(node);
     let all = dirs.iter().map(|dir| {
@@ -146,17 +143,17 @@ const fn plain(class: Class, at_start: AtStart) -> Judgement {
 
 const UNJUDGED: Judgement = plain(Class::Unjudged, AtStart::Unknown);
 
-/// What can be said of a directory by itself.
+/// Classifies a directory without the metadata, if possible.
 fn alone(found: &Found) -> Option<Judgement> {
     let (class, at_start) = match (&found.topic_id, found.suffix) {
         (TopicId::Unread(_), _) => (Class::Unread, AtStart::Unknown),
-        // Kafka: UnifiedLog.initializePartitionMetadata reads it whatever the directory is.
-        // At an empty one it stops altogether.
+        // Kafka: UnifiedLog.initializePartitionMetadata reads the file in every kind of directory. An empty file stops
+        // the broker.
         (TopicId::Bad(why), _) if **why == *EMPTY => (Class::BadTopicId, AtStart::Refuses),
         (TopicId::Bad(_), _) => (Class::BadTopicId, AtStart::FailsDirectory),
         (_, Some(Suffix::Stray)) => (Class::Stray, AtStart::Leaves),
         (_, Some(Suffix::Delete)) => (Class::Delete, AtStart::Deletes),
-        // Kafka: BrokerMetadataPublisher.initializeManagers takes a log without a topic id for stray.
+        // Kafka: BrokerMetadataPublisher.initializeManagers treats a log without a topic id as a stray.
         (TopicId::Missing, Some(Suffix::Future)) => (Class::Future, AtStart::PutsAside),
         (TopicId::Missing, None) => (Class::NoTopicId, AtStart::PutsAside),
         (TopicId::Of(_), _) => return None,
@@ -209,14 +206,14 @@ fn one(found: &Found, directory: Option<Uuid>, image: &Image, node: i32) -> Judg
     Judgement { wanted: Some(assigned), ..plain(Class::WrongDirectory, AtStart::Opens) }
 }
 
-/// The directory that a broker has a replica in; none when it has no replica.
+/// The directory of the broker's replica; `None` if it has no replica.
 fn directory_of(view: &PartitionView<'_>, node: i32) -> Option<Uuid> {
     let mut replicas = view.replicas.iter().zip(view.directories.iter());
     replicas.find(|(id, _)| *id == node).map(|(_, dir)| dir)
 }
 
 impl Judged {
-    /// One directory that cannot be opened takes its whole log directory with it.
+    /// A partition directory that cannot be opened fails its whole log directory.
     // Kafka: LogDirFailureChannel, ReplicaManager.handleLogDirFailure.
     fn fail_directories(&mut self) {
         for all in &mut self.folders {
@@ -252,9 +249,9 @@ impl Judged {
         }
     }
 
-    /// Goes through all partitions once.
+    /// Finds the replicas without a directory, in one pass over all partitions.
     fn find_missing(&mut self, image: &Image, node: i32, dirs: &[&LogDir]) {
-        /// As many are named.
+        /// The maximum number of last copies listed per directory.
         const NAMED: usize = 5;
         let (mut present, mut named, mut copies) = (HashSet::new(), HashSet::new(), HashSet::new());
         let mut aside = HashMap::new();
@@ -272,7 +269,7 @@ impl Judged {
                 (TopicId::Of(id), Class::Future) if judged.at_start == AtStart::TakesOver => {
                     copies.insert((*id, found.partition));
                 }
-                // It is there by its name, and has a problem of its own.
+                // Counts as present by name; its problem is reported separately.
                 (_, Class::NoTopicId | Class::BadTopicId | Class::Unread) => {
                     named.insert((found.topic(), found.partition));
                 }
@@ -282,7 +279,7 @@ impl Judged {
         let here: Vec<Uuid> = dirs.iter().filter_map(|dir| dir.id()).collect();
         let registered = registered(image, node);
         let restart = Restart::of(image, node, dirs);
-        // A topic with the name of the metadata log never gets the directory that it wants.
+        // A topic named like the metadata log never gets its directory.
         for topic in image.topics().iter().filter(|topic| **topic.name() != *METADATA) {
             for partition in topic.partitions() {
                 let view = image.partition(partition);
@@ -301,7 +298,7 @@ impl Judged {
                     }
                     continue;
                 }
-                // It may be where nobody looked.
+                // The replica may be in a log directory that could not be read.
                 if dirs.iter().any(|dir| dir.is_closed) {
                     continue;
                 }

@@ -1,4 +1,4 @@
-//! What the metadata knows: the state, and the topics that were removed on the way to it.
+//! The metadata to compare log directories with: the state, and the topics deleted during replay.
 
 use crate::ids::{Offset, Uuid};
 use crate::image::{Change, State};
@@ -7,7 +7,7 @@ use crate::problem::{Code, Problem, Severity};
 use std::collections::HashMap;
 use std::sync::Arc;
 
-/// A topic that is gone.
+/// A deleted topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Removed {
     pub name: Arc<str>,
@@ -15,7 +15,7 @@ pub struct Removed {
     pub by: Option<Origin>,
 }
 
-/// The state that a node starts with, and the topics that are gone from it.
+/// The state that a node starts with, plus the deleted topics.
 #[derive(Clone, Debug)]
 pub struct Known {
     pub state: State,
@@ -24,8 +24,7 @@ pub struct Known {
 }
 
 impl Known {
-    /// Reads a log. Removed topics are those of the records that are applied, so the earliest base shows
-    /// most ([`Base::Earliest`]).
+    /// Reads a log. Only deletions in replayed records are seen, so [`Base::Earliest`] finds the most.
     pub fn read(log: Arc<Log>) -> Self {
         let mut removed = HashMap::new();
         let past = State::read_watched(Arc::clone(&log), &mut |by, change| {
@@ -40,24 +39,24 @@ impl Known {
         Self { state, removed, is_whole }
     }
 
-    /// What a state knows by itself, where every topic that is asked for is in it.
+    /// Wraps a state without deletion history. Sufficient if every topic of interest still exists.
     pub fn of(state: State) -> Self {
         let is_whole = is_whole(&state);
         Self { state, removed: HashMap::new(), is_whole }
     }
 
-    /// The topic of an id that is gone, when the log shows its end.
+    /// Looks up a topic whose deletion is in the log.
     pub fn removed(&self, id: Uuid) -> Option<&Removed> {
         self.removed.get(&id)
     }
 
-    /// The error that says that records are missing: topics may be in them.
+    /// The error that reports missing records, which may contain topics.
     pub fn missing(&self) -> Option<&Problem> {
         self.state.image().log().missing().filter(|problem| problem.severity == Severity::Error)
     }
 
-    /// Whether the log begins with the cluster and can be read to its end, so that every topic that there was
-    /// up to there is in it.
+    /// Whether the log is readable from the cluster's creation to its end, and so contains every topic up to that
+    /// point.
     pub fn is_whole(&self) -> bool {
         self.is_whole
     }
@@ -70,7 +69,7 @@ fn is_whole(state: &State) -> bool {
     if is_cut || log.missing().is_some() || state.open_transaction().is_some() {
         return false;
     }
-    // Topics of the time before the migration may be gone since then.
+    // Topics from before the migration may have been deleted without a record.
     if state.image().migration().is_some_and(|(state, _)| state != 0) {
         return false;
     }

@@ -1,4 +1,4 @@
-//! One log directory as it is on the disk: its identity and its directories, without a look at the metadata.
+//! Reads a log directory's identity and partition directories from disk, without consulting the metadata.
 
 use super::name::{FolderName, Suffix};
 use crate::error::{Denied, Error, Result};
@@ -24,44 +24,44 @@ const OF_LOG_DIRS: [&str; 7] = [
 /// Files that only the directory of a partition has.
 const OF_PARTITIONS: [&str; 2] = ["partition.metadata", "leader-epoch-checkpoint"];
 
-/// How deep below a path log directories are looked for, on disk and in an archive: as deep as metadata is.
+/// The maximum search depth for log directories, on disk and in an archive. The same as for metadata.
 const DEPTH: (u32, u32) = (3, 32);
 
-/// The topic id of a directory, by its `partition.metadata`.
+/// The topic id from a directory's `partition.metadata`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TopicId {
     Of(Uuid),
     /// There is no such file.
     Missing,
-    /// The file does not read; why, in words.
+    /// The file cannot be parsed, for the given reason.
     Bad(Box<str>),
-    /// The directory was not looked into; why, in words.
+    /// The directory was not read, for the given reason.
     Unread(Box<str>),
 }
 
-/// Why the `meta.properties` of a log directory says nothing; in words.
+/// Why the `meta.properties` of a log directory is unavailable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NoIdentity {
-    /// It was not looked into, which is nothing to Kafka.
+    /// It was not read, which does not affect Kafka.
     Unread(String),
-    /// It does not read, for Kafka neither.
+    /// It is invalid, for Kafka too.
     Bad(String),
 }
 
-/// The directory of a partition, as it is there.
+/// A partition directory on disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Found {
     pub name: Box<str>,
     topic: usize,
-    /// The partition that its name gives.
+    /// Parsed from the name.
     pub partition: i32,
-    /// What becomes of it, when its name says.
+    /// Parsed from the name.
     pub suffix: Option<Suffix>,
     pub topic_id: TopicId,
 }
 
 impl Found {
-    /// The topic that its name gives.
+    /// The topic part of the name.
     pub fn topic(&self) -> &str {
         self.name.get(..self.topic).unwrap_or_default()
     }
@@ -69,21 +69,20 @@ impl Found {
 
 #[derive(Clone, Debug)]
 pub struct LogDir {
-    /// Where it is.
     pub path: Arc<Path>,
-    /// Its `meta.properties`: none when there is none.
+    /// Its `meta.properties`; `Ok(None)` if the file is absent.
     pub identity: std::result::Result<Option<MetaProperties>, NoIdentity>,
     /// Directories of partitions, by topic and number.
     pub folders: Vec<Found>,
-    /// Directories that no Kafka makes here.
+    /// Directories that Kafka would not create here.
     pub unexpected: Vec<Box<str>>,
-    /// Files in directories of partitions whose names have no offset where Kafka reads one: the first of a directory.
+    /// Files whose names lack the offset that Kafka expects: the first in each partition directory.
     pub misnamed: Vec<PathBuf>,
     /// The metadata log, when it is here.
     pub metadata: Option<PathBuf>,
-    /// The broker epoch that ended with an orderly shutdown, when the last one did and the release shows it.
+    /// The broker epoch from `.kafka_cleanshutdown`, if the last shutdown was clean and the release records the epoch.
     pub clean_shutdown: Option<i64>,
-    /// Whether the user who asks may not look into it: nothing is known of what it has.
+    /// Whether access was denied, so that its contents are unknown.
     pub is_closed: bool,
     /// The partitions that the broker last had here, by its offset files.
     pub listed: BTreeSet<(String, i32)>,
@@ -92,10 +91,10 @@ pub struct LogDir {
 }
 
 impl LogDir {
-    /// Reads a log directory. Links in it are reported and not followed.
+    /// Reads a log directory. Symlinks in it are reported, not followed.
     ///
     /// # Errors
-    /// When it cannot be listed, or is the directory of a partition.
+    /// If it cannot be listed, or is a partition directory.
     pub fn read(path: &Path, options: &Options) -> Result<Self> {
         let storage = options.storage(path)?;
         let entries = storage.entries(path).map_err(|e| Error::io(e, path))?;
@@ -141,7 +140,7 @@ impl LogDir {
         Ok(dir)
     }
 
-    /// One that the user who asks may not look into.
+    /// A placeholder for a log directory to which access was denied.
     pub fn closed(path: &Path, denied: &Denied) -> Self {
         Self {
             path: path.into(),
@@ -164,12 +163,12 @@ impl LogDir {
         let name = name.to_string_lossy();
         match FolderName::parse(&name) {
             FolderName::Partition { topic, partition, suffix } => {
-                // Gone meanwhile: a running node renames and deletes.
+                // Gone since the listing: a running node renames and deletes directories.
                 let Some(topic_id) = topic_id else { return };
                 self.folders.push(Found { topic: topic.len(), partition, suffix, topic_id, name: name.into() });
             }
             FolderName::Metadata => self.metadata = Some(entry.path),
-            // A link may lead to a file, which would be none of these.
+            // A symlink may point to a file, so report only real directories.
             FolderName::Unexpected if entry.kind == EntryKind::Folder => {
                 self.unexpected.push(name.into());
             }
@@ -182,18 +181,18 @@ impl LogDir {
         self.properties()?.directory_id
     }
 
-    /// The node that it says it belongs to.
+    /// The node id in its `meta.properties`.
     pub fn node(&self) -> Option<i32> {
         self.properties()?.node_id.map(|id| id.0)
     }
 
-    /// Its `meta.properties`, when there is one that reads.
+    /// Its `meta.properties`, if present and valid.
     pub fn properties(&self) -> Option<&MetaProperties> {
         self.identity.as_ref().ok()?.as_ref()
     }
 }
 
-/// Whether a small file is what a link leads to, which may be anywhere.
+/// Whether the path is a symlink, which could point anywhere.
 fn is_link(storage: &Files, path: &Path) -> bool {
     let metadata = matches!(storage, Files::Disk).then(|| path.symlink_metadata());
     metadata.is_some_and(|read| read.is_ok_and(|m| m.is_symlink()))
@@ -211,7 +210,7 @@ fn identity(storage: &Files, path: &Path) -> std::result::Result<Option<MetaProp
     })
 }
 
-/// The broker epoch in the file that an orderly shutdown leaves.
+/// The broker epoch in the clean shutdown file.
 // Kafka: CleanShutdownFileHandler.read.
 fn clean_shutdown(storage: &Files, log_dir: &Path) -> Option<i64> {
     /// Kafka writes some 30 bytes.
@@ -225,19 +224,19 @@ fn clean_shutdown(storage: &Files, log_dir: &Path) -> Option<i64> {
     content.get("brokerEpoch")?.as_i64()
 }
 
-/// What a directory of a log directory has in it.
+/// What was found in a subdirectory of a log directory.
 #[derive(Default)]
 struct Looked {
-    /// Nothing when the directory is gone.
+    /// `None` if the directory has disappeared.
     topic_id: Option<TopicId>,
     misnamed: Option<PathBuf>,
 }
 
 /// The directories and links of a log directory, with what was found in them.
 fn looked_into(storage: &Files, entries: Vec<Entry>) -> Vec<(Entry, Looked)> {
-    /// So many are read at a time: a disk answers several at once, and each is a wait.
+    /// The reads are I/O-bound, and a disk serves several at once.
     const THREADS: usize = 8;
-    /// So many are taken by a thread at once.
+    /// Directories per chunk of work.
     const PART: usize = 500;
     let mut folders: Vec<(Entry, Looked)> = entries
         .into_iter()
@@ -268,7 +267,7 @@ fn looked_into(storage: &Files, entries: Vec<Entry>) -> Vec<(Entry, Looked)> {
     std::thread::scope(|scope| {
         for _ in 0..threads {
             let thread = std::thread::Builder::new().name("folders".to_owned());
-            // Where there is none to be had, this one does it all.
+            // If spawning fails, the current thread does the work.
             let _ = thread.spawn_scoped(scope, work);
         }
         work();
@@ -276,8 +275,8 @@ fn looked_into(storage: &Files, entries: Vec<Entry>) -> Vec<(Entry, Looked)> {
     folders
 }
 
-/// A file of a partition's directory at which Kafka stops.
-// Kafka: LogLoader and ProducerStateManager throw NumberFormatException, which ends the broker.
+/// Finds a file in a partition directory whose name stops Kafka.
+// Kafka: LogLoader and ProducerStateManager throw NumberFormatException, which terminates the broker.
 fn misnamed(storage: &Files, folder: &Path) -> Option<PathBuf> {
     let name = folder.file_name()?.to_string_lossy();
     if !matches!(FolderName::parse(&name), FolderName::Partition { .. }) {
@@ -301,7 +300,7 @@ fn topic_id(storage: &Files, folder: &Path) -> Option<TopicId> {
         Ok(Some(read)) => TopicId::Of(read.topic_id),
         Ok(None) if !storage.is_dir(folder) => return None,
         Ok(None) => TopicId::Missing,
-        // What this user may not read, the broker may.
+        // The broker may have permissions that this user lacks.
         Err(Unread::Denied(denied)) => TopicId::Unread(denied.to_string().into()),
         Err(Unread::Bad(what)) if storage.head(&path, 1).is_err() => TopicId::Unread(what.into()),
         Err(Unread::Bad(what)) => TopicId::Bad(what.into()),
@@ -317,11 +316,11 @@ fn is_partition(entries: &[Entry]) -> bool {
     has(entries, &OF_PARTITIONS) && !has(entries, &OF_LOG_DIRS)
 }
 
-/// The log directories that a path means: itself, or those available below it, by their names. An empty directory is one that
-/// was not formatted yet.
+/// Finds the log directories at or below a path, sorted by name. An empty directory counts as an unformatted log
+/// directory.
 ///
 /// # Errors
-/// When the path cannot be listed, or has directories and none of them is that of a partition.
+/// If the path cannot be listed, or has subdirectories but no log or partition directory.
 pub fn log_dirs(path: &Path, options: &Options) -> Result<Vec<PathBuf>> {
     let storage = options.storage(path)?;
     let mut found = Vec::new();
@@ -345,9 +344,8 @@ pub fn log_dirs(path: &Path, options: &Options) -> Result<Vec<PathBuf>> {
 /// What a directory turned out to be.
 #[derive(PartialEq, Eq)]
 enum Below {
-    /// The directory of a partition, so that the one above is a log directory.
+    /// A partition directory, so its parent is a log directory.
     Partition,
-    /// Anything else.
     Other,
 }
 
@@ -358,7 +356,7 @@ fn look(storage: &Files, folder: &Path, depth: u32, found: &mut Vec<PathBuf>) ->
         return Ok(Below::Other);
     }
     if has(&entries, &OF_PARTITIONS) {
-        // A copy of the metadata under another name shows nothing of the directory above it.
+        // A renamed copy of the metadata does not make its parent a log directory.
         let is_copy = has(&entries, &["quorum-state"]) && !folder.ends_with(METADATA_FOLDER);
         return Ok(if is_copy { Below::Other } else { Below::Partition });
     }
@@ -377,7 +375,7 @@ fn look(storage: &Files, folder: &Path, depth: u32, found: &mut Vec<PathBuf>) ->
                 found.push(folder.into());
                 break;
             }
-            // Perhaps a log directory: whoever reads it hears why that fails. Every disk has a lost+found.
+            // Possibly a log directory: keep it, so that reading it reports the error. Every disk has a lost+found.
             Err(_) if entry.path.file_name().is_none_or(|name| name != "lost+found") => {
                 found.push(entry.path);
             }

@@ -1,8 +1,8 @@
-//! The log directories of a node against the metadata: whose they are, what each directory in them is, which
-//! replicas are missing, and what a broker would do with all that at its next start.
+//! Compares a node's log directories with the metadata: who owns them, what each subdirectory is, which replicas are
+//! missing, and what a broker would do at its next start.
 //!
-//! Follows Kafka 4.4.0 (`MetaPropertiesEnsemble`, `KafkaRaftServer`, `LogManager`,
-//! `BrokerMetadataPublisher`). Only `meta.properties` and `partition.metadata` are read, never the data.
+//! Follows Kafka 4.4.0 (`MetaPropertiesEnsemble`, `KafkaRaftServer`, `LogManager`, `BrokerMetadataPublisher`). Reads
+//! only `meta.properties`, `partition.metadata` and `.kafka_cleanshutdown`, never the data.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -26,37 +26,35 @@ use crate::error::Place;
 use crate::problem::{Code, Problem, Problems, Severity};
 use std::collections::BTreeMap;
 
-/// A log directory with all that is to be said of it.
+/// A log directory and the results of checking it.
 #[derive(Clone, Debug)]
 pub struct Dir {
-    /// What is there.
     pub log_dir: LogDir,
-    /// The node that it is taken to be of.
+    /// The node that it is assumed to belong to.
     pub node: Option<i32>,
-    /// What the metadata says to its directory id.
+    /// The status of the directory id in the metadata.
     pub standing: Standing,
     judged: Vec<Judgement>,
 }
 
 impl Dir {
-    /// Its directories with what they are, by topic and partition.
+    /// Its partition directories with their classification, by topic and partition.
     pub fn folders(&self) -> impl Iterator<Item = (&Found, Judgement)> {
         self.log_dir.folders.iter().zip(self.judged.iter().copied())
     }
 }
 
-/// A node of which there are log directories.
+/// A node that owns some of the log directories.
 #[derive(Clone, Debug, Default)]
 pub struct Node {
-    /// Its id; none when nothing shows it.
+    /// `None` if unknown.
     pub id: Option<i32>,
-    /// What it is to the cluster.
     pub roles: Roles,
-    /// Its log directories, as places in [`Disks::dirs`].
+    /// Its log directories, as indexes into [`Disks::dirs`].
     pub dirs: Vec<usize>,
-    /// Replicas that should be there, by topic and partition.
+    /// Replicas without a directory, by topic and partition.
     pub missing: Vec<Missing>,
-    /// Whether Kafka starts with these log directories, as far as they tell.
+    /// False if something in these log directories prevents Kafka from starting.
     pub starts: bool,
 }
 
@@ -67,12 +65,13 @@ pub struct Disks {
     pub dirs: Vec<Dir>,
     /// Their nodes, by id.
     pub nodes: Vec<Node>,
-    /// What is wrong or odd.
     pub problems: Problems,
 }
 
-/// Holds log directories against each other and against the metadata, when there is any. `node` says that all are
-/// of that one; else each is of the node that it names, and one that names none is of the only other.
+/// Compares log directories with each other and with the metadata, if any.
+///
+/// If `node` is given, all belong to it. Otherwise each belongs to the node in its `meta.properties`; one without a
+/// node id belongs to the node of the others, if they agree.
 pub fn survey(mut log_dirs: Vec<LogDir>, known: Option<&Known>, node: Option<i32>) -> Disks {
     let mut problems = Problems::default();
     let image = known.map(|known| known.state.image());
@@ -98,7 +97,7 @@ pub fn survey(mut log_dirs: Vec<LogDir>, known: Option<&Known>, node: Option<i32
     if let Some(missing) = known.and_then(Known::missing) {
         problems.push(missing.clone());
     }
-    // The cluster of the metadata, else each node's own.
+    // Expect the metadata's cluster id, or else each node's own.
     let meta = image.and_then(|image| image.log().side_files().meta_properties.as_ref());
     let cluster = meta.and_then(|meta| meta.cluster_id.clone());
     let mut folders: Vec<Vec<Judgement>> = log_dirs.iter().map(|_| Vec::new()).collect();
@@ -150,7 +149,7 @@ pub fn survey(mut log_dirs: Vec<LogDir>, known: Option<&Known>, node: Option<i32
                 });
             }
             let told = dir.folders.iter().zip(folders);
-            // One problem reports all.
+            // The foreign metadata problem covers all directories.
             let told = told.filter(|_| !is_foreign);
             told.filter_map(|folder| told::folder(dir, folder, id, known)).for_each(|problem| problems.push(problem));
         }

@@ -1,4 +1,4 @@
-//! What the name of a directory in a log directory says: which partition, and what Kafka was about to do with it.
+//! Parses the names of directories in a log directory into topic, partition and suffix.
 
 use crate::text::named;
 
@@ -11,12 +11,12 @@ pub(super) const METADATA: &str = "__cluster_metadata";
 const REMOTE_INDEXES: &str = "remote-log-index-cache";
 
 named! {
-    /// What the end of a directory's name stands for.
+    /// The suffix of a partition directory's name.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum Suffix {
-        /// `-future`: a copy in the making, for a move between the disks of a broker.
+        /// `-future`: a future replica, for a move between the disks of a broker.
         Future = "future",
-        /// `-stray`: put aside, since the metadata did not want it here.
+        /// `-stray`: taken out of use because the metadata does not assign it here.
         Stray = "stray",
         /// `-delete`: to be deleted.
         Delete = "delete",
@@ -30,19 +30,19 @@ pub enum FolderName<'a> {
     Partition {
         topic: &'a str,
         partition: i32,
-        /// What becomes of it, when the name says.
+        /// `None` for a regular replica.
         suffix: Option<Suffix>,
     },
     /// The metadata log.
     Metadata,
     /// A directory that Kafka skips.
     IgnoredFile,
-    /// None that Kafka knows: it does not start with such a directory.
+    /// A name that Kafka does not recognize, and that prevents it from starting.
     Unexpected,
 }
 
 impl<'a> FolderName<'a> {
-    /// Reads a name as Kafka does.
+    /// Parses a name as Kafka does.
     // Kafka: LocalLog.parseTopicPartitionName, LogManager.loadLogs.
     pub fn parse(name: &'a str) -> Self {
         if name == REMOTE_INDEXES {
@@ -72,7 +72,7 @@ impl<'a> FolderName<'a> {
 mod tests {
     use super::*;
 
-    // LocalLog.parseTopicPartitionName of 4.4.0 reads and refuses the same names.
+    // LocalLog.parseTopicPartitionName of 4.4.0 accepts and rejects the same names.
     #[test]
     fn names_read_as_kafka_reads_them() {
         let partition = |topic, partition, suffix| FolderName::Partition { topic, partition, suffix };

@@ -1,34 +1,35 @@
-//! Where a replica without a directory gets its records from, once its broker has started and made it again.
+//! Predicts how a replica without a directory recovers its records once the broker has recreated it.
 
 use super::log_dir::LogDir;
 use crate::analysis::{EffectiveConfigs, UncleanElections};
 use crate::image::{Image, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
 
-/// What becomes of the records that a replica held. Brokers are reported by their ids.
+/// What happens to the records of a missing replica. The lists contain broker ids.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Refill {
     /// They are copied from the leader.
     Copied,
-    /// Nobody leads. They are copied once one of these does.
+    /// There is no leader. They are copied once one of these brokers leads.
     Later(Vec<i32>),
-    /// Nobody leads. This broker is elected, empty, when it starts before these, which have them.
+    /// There is no leader. The empty replica is elected if its broker starts before these brokers, which have the
+    /// records.
     Raced(Vec<i32>, Cause),
-    /// Nobody else is known to have them.
+    /// No other replica is known to have them.
     Lost,
 }
 
 /// Why an empty replica may be elected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Cause {
-    /// Its broker was shut down in an orderly way, so that the controller takes it for complete.
+    /// Its broker shut down cleanly, so the controller treats it as complete.
     CleanShutdown,
     /// unclean.leader.election.enable.
     UncleanElection,
 }
 
 impl Refill {
-    /// The word of JSON.
+    /// The identifier used in JSON output.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Copied => "copied",
@@ -38,7 +39,7 @@ impl Refill {
         }
     }
 
-    /// The brokers that have the records; none when the leader has them, or nobody.
+    /// The brokers that have the records. Empty if they are copied from the leader, or lost.
     pub fn holders(&self) -> &[i32] {
         match self {
             Self::Later(holders) | Self::Raced(holders, _) => holders,
@@ -47,7 +48,7 @@ impl Refill {
     }
 }
 
-/// The next start of a broker, as the controller takes it.
+/// Models how the controller handles a broker's next start.
 #[derive(Debug)]
 pub(super) struct Restart<'a> {
     image: &'a Image,
@@ -59,8 +60,8 @@ pub(super) struct Restart<'a> {
 
 impl<'a> Restart<'a> {
     pub(super) fn of(image: &'a Image, node: i32, dirs: &[&LogDir]) -> Self {
-        // Kafka: ClusterControlManager.registerBroker asks for the epoch of the registration before, which
-        // LogManager.readBrokerEpochFromCleanShutdownFiles finds when all log directories have it.
+        // Kafka: ClusterControlManager.registerBroker checks the previous broker epoch, which
+        // LogManager.readBrokerEpochFromCleanShutdownFiles returns only if all log directories have it.
         let epoch = image.cluster().brokers().get(&node).map(|b| b.epoch);
         let clean = |dir: &&LogDir| dir.clean_shutdown.is_some() && dir.clean_shutdown == epoch;
         Self {
@@ -81,7 +82,7 @@ impl<'a> Restart<'a> {
         let others =
             |all: crate::record::Array<'_, i32>| -> Vec<i32> { all.iter().filter(|id| *id != self.node).collect() };
         let has = |all: crate::record::Array<'_, i32>| all.iter().any(|id| id == self.node);
-        // It leaves the ISR when it registers, unless it would be empty then and there is no ELR.
+        // The broker leaves the ISR when it registers, unless it is the last member and ELR is off.
         let in_sync = others(view.isr);
         let (stays, holders) = match (in_sync.is_empty(), self.elr) {
             (false, _) => (false, in_sync),
@@ -101,7 +102,7 @@ impl<'a> Restart<'a> {
             false if self.unclean.of_topic(topic) => Refill::Raced(holders, Cause::UncleanElection),
             false => Refill::Later(holders),
             true => {
-                // Where nobody is known to have all records, this one had no more than others may have.
+                // If this replica was not known to be complete either, the others may have just as much.
                 let had = has(view.isr) || has(view.elr) || has(view.last_known_elr);
                 match others(view.replicas) {
                     others if others.is_empty() || had => Refill::Lost,

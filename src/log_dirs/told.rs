@@ -1,4 +1,4 @@
-//! What is to be said of directories and of missing replicas, as problems.
+//! Builds the problems for partition directories and missing replicas.
 
 use super::judge::{Class, Judgement, Missing};
 use super::known::Known;
@@ -14,7 +14,7 @@ use crate::text::{Rfc3339, Thousands};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// A record's offset and time, in words.
+/// Formats a record's offset and time.
 fn since(origin: Option<&Origin>) -> String {
     match origin {
         Some(origin) if origin.in_checkpoint => format!("at offset {} or before", origin.offset),
@@ -26,8 +26,8 @@ fn since(origin: Option<&Origin>) -> String {
 const ASIDE: &str = "renames it to -stray at start and does not serve it (releases before 3.7 may delete it): copy it \
      first if its data matters";
 
-/// The one problem of a node whose directories are of several topics, none of which the metadata has or had: the
-/// metadata is that of another cluster, or of one that was formatted again.
+/// Returns a single problem if a node has directories of several topics and the metadata knows none of them, even as
+/// deleted. The metadata then belongs to another cluster, or to a reformatted one.
 pub(super) fn foreign(node: i32, dirs: &[&LogDir], judged: &[Vec<Judgement>], known: &Known) -> Option<Problem> {
     if known.missing().is_some() {
         return None;
@@ -69,7 +69,7 @@ pub(super) fn foreign(node: i32, dirs: &[&LogDir], judged: &[Vec<Judgement>], kn
 const ASIDE_ALL: &str =
     "renames all of them to -stray at start and does not serve them (releases before 3.7 may delete them)";
 
-/// The problem of a directory; none when all is well.
+/// Returns the problem of a partition directory, if any.
 pub(super) fn folder(
     dir: &LogDir,
     (found, judged): (&Found, &Judgement),
@@ -217,10 +217,10 @@ pub(super) fn folder(
     })
 }
 
-/// The problems of missing replicas: one of each topic and each way in which they get their records back.
+/// Reports missing replicas: one problem per topic and recovery outcome.
 pub fn missing<'a>(node: i32, missing: impl IntoIterator<Item = &'a Missing>, problems: &mut Problems) {
     let mut topics: BTreeMap<(&str, Uuid, &Refill), Vec<i32>> = BTreeMap::new();
-    // A copy that takes the place of its replica is no loss.
+    // Nothing is lost if a future replica takes over.
     for one in missing.into_iter().filter(|one| !one.copy) {
         if let Some((path, suffix)) = one.aside.as_ref().filter(|_| one.refill == Refill::Lost) {
             problems.push(still_there(node, one, path, *suffix));
@@ -279,7 +279,7 @@ pub fn missing<'a>(node: i32, missing: impl IntoIterator<Item = &'a Missing>, pr
     }
 }
 
-/// The problem of a last copy that is here under a name which takes it out of use.
+/// The problem for a last copy that survives in a `-stray` or `-delete` directory.
 fn still_there(node: i32, missing: &Missing, path: &Path, suffix: Suffix) -> Problem {
     let name = format!("{}-{}", missing.topic, missing.partition);
     let words = format!(
@@ -298,7 +298,7 @@ fn still_there(node: i32, missing: &Missing, path: &Path, suffix: Suffix) -> Pro
     problem.severity(Severity::Error).kafka(kafka).step(step)
 }
 
-/// Brokers of which one will do: `broker 2`, `broker 2 or 3`.
+/// Formats alternatives: `broker 2`, `broker 2 or 3`.
 fn brokers(ids: &[i32]) -> String {
     const SHOWN: usize = 12;
     let shown: Vec<String> = ids.iter().take(SHOWN).map(i32::to_string).collect();
@@ -306,7 +306,7 @@ fn brokers(ids: &[i32]) -> String {
     format!("broker {}{more}", shown.join(" or "))
 }
 
-/// Numbers that rise, as `0-3, 7`; the first of them when there are many.
+/// Formats ascending numbers as `0-3, 7`, shortening long lists.
 fn ranges(numbers: &[i32]) -> String {
     const SHOWN: usize = 20;
     let mut runs: Vec<(i32, i32)> = Vec::new();

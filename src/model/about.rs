@@ -1,4 +1,4 @@
-//! What a record is about.
+//! Identifies the object that a record refers to.
 
 use super::{Id, Kind, Object, Part};
 use crate::ids::{Epoch, Uuid};
@@ -9,18 +9,18 @@ use crate::text::Append as _;
 use std::borrow::Cow;
 use std::collections::HashMap;
 
-/// What a record is about.
+/// The subject of a record.
 #[derive(Clone, Debug, Default)]
 pub struct About<'l> {
-    /// None for a record that is about nothing in particular.
+    /// `None` if the record has no subject.
     pub kind: Option<Kind>,
     /// The object, where the record names one.
     pub id: Option<Id>,
-    /// The name of its topic, as far as it is known; empty for all topics.
+    /// The topic name, if known. Empty means all topics.
     pub topic: Option<Text<'l>>,
-    /// The principal that it is for, or the controller that leads.
+    /// The principal of an ACL or token, or the leader of an epoch.
     pub whose: Option<Cow<'l, str>>,
-    /// What it guards.
+    /// The resources that an ACL applies to.
     pub guards: Option<Guarded<'l>>,
 }
 
@@ -53,7 +53,7 @@ impl<'l> Guarded<'l> {
 }
 
 impl About<'_> {
-    /// `partition:orders-3`, as every command takes it. Raw; empty for a record about nothing.
+    /// The subject in query syntax, unescaped: `partition:orders-3`. Empty if there is no subject.
     pub fn query(&self) -> String {
         let Some(kind) = self.kind else {
             return String::new();
@@ -67,7 +67,7 @@ impl About<'_> {
         query
     }
 
-    /// `partition orders-3`, as people say it. Raw; empty for a record about nothing.
+    /// An unescaped description: `partition orders-3`. Empty if there is no subject.
     pub fn words(&self) -> String {
         match (&self.id, self.kind) {
             (Some(id), _) => id.words(self.topic.map(Text::to_str).as_deref()),
@@ -76,7 +76,7 @@ impl About<'_> {
         }
     }
 
-    /// Its name without its kind. Raw; empty where there is none.
+    /// The unescaped name without the kind, or an empty string.
     pub fn name(&self) -> String {
         let mut name = String::new();
         self.add_name(&mut name);
@@ -93,7 +93,7 @@ impl About<'_> {
 }
 
 impl Object<'_> {
-    /// What asks for it by this id: its own, or one that it had.
+    /// Describes the object for query matching under `id`, which is its current or former id.
     pub fn about_as(&self, id: Id) -> About<'_> {
         let About { whose, guards, .. } = match (self.part(), &id) {
             (Part::EpochLeader(leader), _) => {
@@ -109,16 +109,16 @@ impl Object<'_> {
     }
 }
 
-/// Names of topics by id, as the records up to here gave them.
+/// Topic names by id, from the records seen so far.
 #[derive(Debug, Default)]
 pub struct TopicNames<'l> {
     seen: HashMap<Uuid, Text<'l>, foldhash::fast::RandomState>,
-    /// What was there before the first record that is seen.
+    /// The image before the first record seen.
     before: Option<&'l Image>,
 }
 
 impl<'l> TopicNames<'l> {
-    /// The names of a state, from which on records are seen.
+    /// Starts with the topic names in `before`.
     pub fn of(before: &'l Image) -> Self {
         Self { seen: HashMap::default(), before: Some(before) }
     }
@@ -129,7 +129,7 @@ impl<'l> TopicNames<'l> {
         }
     }
 
-    /// Takes in a name only when none is known: that of a topic that never came to be, say.
+    /// Records a name only if none is known yet, such as for a topic whose creation was never applied.
     pub fn learn_new(&mut self, record: &MetadataRecord<'l>) {
         if let MetadataRecord::Topic(topic) = record
             && self.name(topic.topic_id).is_none()
@@ -154,13 +154,13 @@ impl<'l> TopicNames<'l> {
         self.seen.iter().map(|(&id, &name)| (id, name))
     }
 
-    /// An object as what something is about.
+    /// Builds the subject for `id`, resolving its topic name.
     pub fn about(&self, id: Id) -> About<'l> {
         let topic = id.topic().and_then(|topic| self.name(topic));
         About { kind: Some(id.kind()), topic, id: Some(id), ..About::default() }
     }
 
-    /// What a control record of an epoch is about.
+    /// The subject of a control record written in `epoch`.
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
     pub fn of_control(&self, record: &ControlRecord<'l>, epoch: Epoch) -> About<'l> {
         match record {
@@ -177,7 +177,7 @@ impl<'l> TopicNames<'l> {
         }
     }
 
-    /// What a metadata record is about.
+    /// The subject of a metadata record.
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
     pub fn of_record(&self, record: &MetadataRecord<'l>) -> About<'l> {
         use MetadataRecord as R;

@@ -1,4 +1,4 @@
-//! What a record did, object by object, and what differs between two states of an object.
+//! The changes a record makes to each object, and the differences between two versions of an object.
 
 use super::{Id, Kind, Object, Part, TopicNames, Value};
 use crate::image::{Broker, Change, KRAFT_VERSION, Records, VoterSet};
@@ -12,11 +12,11 @@ pub struct ObjectChange<'a> {
     pub id: Id,
     pub before: Option<Part<'a>>,
     pub after: Option<Part<'a>>,
-    /// Whether it went or came with another object, which the same record is about: the partitions of a deleted topic.
+    /// Whether it only changed along with the record's main object, like the partitions of a deleted topic.
     pub is_side_effect: bool,
 }
 
-/// Hands on what a change did, the object that the record is about first.
+/// Calls `each` for every object that `change` affects, starting with the record's main object.
 #[deny(clippy::wildcard_enum_match_arm, reason = "every kind of change must be handled")]
 pub fn changes<'a>(change: &'a Change, records: Records<'a>, each: &mut dyn FnMut(ObjectChange<'a>)) {
     let mut own = |id: Id, before: Option<Part<'a>>, after: Option<Part<'a>>| {
@@ -104,7 +104,7 @@ pub fn changes<'a>(change: &'a Change, records: Records<'a>, each: &mut dyn FnMu
             let ids: BTreeSet<i32> = both.map(|voter| voter.id.0).collect();
             for id in ids {
                 let (old, new) = (part(before.as_deref(), id), part(Some(after), id));
-                // The record has the whole set, and most of it stays as it was.
+                // The record contains the whole voter set, so skip unchanged voters.
                 if !matches!((old, new), (Some(Part::Voter(old, _)), Some(Part::Voter(new, _))) if old == new) {
                     own(Id::Voter(id), old, new);
                 }
@@ -127,17 +127,17 @@ fn reported(broker: Option<&Broker>, records: Records<'_>) -> BTreeSet<Arc<str>>
 /// A field that differs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct FieldChange {
-    /// Its name; that of a part of it is `features.metadata.version`.
+    /// The field name, dotted for a subfield: `features.metadata.version`.
     pub name: Cow<'static, str>,
-    /// Its value on the one side; none when the object, or this part of the field, is not there.
+    /// The old value, or `None` if the object or subfield did not exist.
     pub before: Option<Value>,
     pub after: Option<Value>,
-    /// Whether it changes without anybody wanting it.
+    /// Whether the field changes on its own in normal operation.
     pub volatile: bool,
 }
 
 impl FieldChange {
-    /// Whether it is empty on both sides: no news.
+    /// Whether the field is empty on both sides.
     pub fn is_nothing(&self) -> bool {
         [&self.before, &self.after].into_iter().flatten().all(Value::is_nothing)
     }
@@ -178,7 +178,7 @@ pub fn compare(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_
     changes
 }
 
-/// The parts of a field with their names. A record may name one twice: then the second is `NAME#2`.
+/// Splits a field into named subfields. If a record repeats a name, the second becomes `NAME#2`.
 fn parts(field: &str, value: Option<Value>) -> Vec<(String, Value)> {
     let Some(Value::Fields(all)) = value else {
         return Vec::new();

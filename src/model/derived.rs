@@ -1,4 +1,4 @@
-//! What follows from a whole state, worked out once when the first field asks for it.
+//! Values derived from a whole state, computed once on first use.
 
 use super::{Id, Object, Part};
 use crate::analysis::{EffectiveConfigs, MinIsr, Setting};
@@ -6,7 +6,7 @@ use crate::image::State;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::{Arc, OnceLock};
 
-/// What fields are derived from.
+/// A state, with caches for its derived fields.
 #[derive(Debug)]
 pub struct Derived<'a> {
     state: &'a State,
@@ -16,7 +16,7 @@ pub struct Derived<'a> {
     configs: OnceLock<BTreeMap<i32, BTreeMap<Arc<str>, Setting>>>,
 }
 
-/// What a broker carries.
+/// A broker's leader and replica counts.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Load {
     pub(super) leads: u64,
@@ -32,7 +32,7 @@ impl<'a> Derived<'a> {
         self.state
     }
 
-    /// An object of the state. Of a config in force it knows the record that sets it.
+    /// Looks up an object. For an effective config, also finds the record that sets it.
     pub fn object(&self, id: Id) -> Option<Object<'a>> {
         let set_by = match &id {
             Id::EffectiveConfig(broker, key) => self.setting(*broker, key).and_then(|setting| setting.record),
@@ -57,7 +57,7 @@ impl<'a> Derived<'a> {
         live.contains(&broker)
     }
 
-    /// What a broker carries, from one pass over all partitions.
+    /// A broker's load. The first call computes all loads in one pass over the partitions.
     pub(super) fn load(&self, broker: i32) -> Load {
         let all = self.load.get_or_init(|| {
             let image = self.state.image();
@@ -75,7 +75,7 @@ impl<'a> Derived<'a> {
         all.get(&broker).copied().unwrap_or_default()
     }
 
-    /// The value of a config that substitutes force on a broker.
+    /// The effective value of a config on a broker.
     pub(super) fn setting(&self, broker: i32, key: &str) -> Option<&Setting> {
         let all = self.configs.get_or_init(|| {
             let image = self.state.image();

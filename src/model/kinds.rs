@@ -1,5 +1,4 @@
-//! The list of all kinds of objects: what each is called, its fields, what tells two of them apart, its path, and where
-//! a state has it. A new kind of object begins here.
+//! The object kinds, with their names, fields, ids, tree paths and lookup in a state. Start here to add a kind.
 
 use super::fields::{Field, brokers, configs, features, files, quorum, security, topics};
 use super::{Part, SideFile};
@@ -12,27 +11,26 @@ use std::sync::Arc;
 
 macro_rules! kinds {
     ($($kind:ident $name:literal $plural:literal $about:literal $fields:path;)*) => {
-        /// A kind of objects.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum Kind {
             $(#[doc = $about] $kind,)*
         }
 
         impl Kind {
-            /// All of them, in the order of a comparison.
+            /// All kinds, in diff order.
             pub const ALL: &'static [Self] = &[$(Self::$kind,)*];
 
-            /// Its name, in every command and format: `static-config`.
+            /// The name used in every command and format: `static-config`.
             pub fn name(self) -> &'static str {
                 match self { $(Self::$kind => $name,)* }
             }
 
-            /// The same for several: `static-configs`.
+            /// The plural name: `static-configs`.
             pub fn plural(self) -> &'static str {
                 match self { $(Self::$kind => $plural,)* }
             }
 
-            /// One line: what they are.
+            /// A one-line description.
             pub fn about(self) -> &'static str {
                 match self { $(Self::$kind => $about,)* }
             }
@@ -68,7 +66,7 @@ kinds! {
 }
 
 impl Kind {
-    /// Its fields in their order: its own, then the record that last set the object.
+    /// The kind's own fields, followed by those that locate the record that last set the object.
     pub fn fields(self) -> impl Iterator<Item = &'static Field> + Clone {
         let origin: &[Field] = match self {
             Self::File | Self::Problem | Self::Provenance => &[],
@@ -77,15 +75,15 @@ impl Kind {
         self.own_fields().iter().chain(origin)
     }
 
-    /// The kind of a name, for one or for several.
+    /// Looks up a kind by its singular or plural name.
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|kind| kind.name() == name || kind.plural() == name)
     }
 
-    /// The field of a name. Case, hyphens and underscores do not count: `min-isr` is `minIsr`.
+    /// Looks up a field, ignoring case, hyphens and underscores: `min-isr` finds `minIsr`.
     ///
     /// # Errors
-    /// When there is none; with the field whose name is nearest.
+    /// Fails if there is no such field. The error suggests the closest name.
     pub fn field(self, name: &str) -> Result<&'static Field, NoField> {
         let wanted = folded(name);
         if let Some(field) = self.fields().find(|field| folded(field.name) == wanted) {
@@ -96,17 +94,17 @@ impl Kind {
         Err(NoField { kind: self, name: name.to_owned(), nearest })
     }
 
-    /// Whether two states are compared by them, and they have a history.
+    /// Whether objects of this kind appear in diffs and histories.
     pub fn is_compared(self) -> bool {
         !matches!(self, Self::EffectiveConfig | Self::Transaction | Self::File | Self::Problem)
     }
 
-    /// Whether they change without anybody wanting it.
+    /// Whether objects of this kind change on their own in normal operation.
     pub fn is_volatile(self) -> bool {
         matches!(self, Self::Provenance | Self::EpochLeader)
     }
 
-    /// Whether Kafka's tree of its image shows them.
+    /// Whether Kafka's image tree includes this kind.
     pub fn is_in_kafkas_tree(self) -> bool {
         self.is_compared()
             && !matches!(
@@ -126,13 +124,13 @@ fn folded(name: &str) -> String {
     name.chars().filter(|c| !matches!(c, '-' | '_')).flat_map(char::to_lowercase).collect()
 }
 
-/// A name that no field of a kind has.
+/// The error for an unknown field name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoField {
     pub kind: Kind,
     /// The name as it was given.
     pub name: String,
-    /// The field that may have been meant.
+    /// The closest existing field name.
     pub nearest: Option<&'static str>,
 }
 
@@ -147,9 +145,9 @@ impl std::error::Error for NoField {}
 /// The identity of an object.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Id {
-    /// Where the state ends: its last offset, epoch and time.
+    /// The last offset, epoch and time of the state.
     Provenance,
-    /// metadata.version and kraft.version among them.
+    /// Includes metadata.version and kraft.version.
     Feature(Arc<str>),
     Broker(i32),
     Controller(i32),
@@ -157,27 +155,27 @@ pub enum Id {
     EpochLeader(Epoch),
     ZkMigration,
     Topic(Uuid),
-    /// The id of the topic, and the number.
+    /// Topic id and partition number.
     Partition(Uuid, i32),
     Config(Resource, Arc<str>),
     /// A key of a broker's configuration file.
     StaticConfig(i32, Arc<str>),
-    /// The value of a key that holds for a broker, wherever it is set.
+    /// The effective value of a broker config, wherever it is set.
     EffectiveConfig(i32, Arc<str>),
     Quota(Entity, Arc<str>),
     ProducerIds,
     Acl(Uuid),
-    /// The code of the mechanism, and the user.
+    /// Mechanism code and user name.
     Scram(i8, Arc<str>),
     Token(Arc<str>),
-    /// A file that was read, by its place in [`Log::files`](crate::log::Log::files).
+    /// A file that was read, as an index into [`Log::files`](crate::log::Log::files).
     File(usize),
-    /// A file that was not used, by its place in [`Log::passed_over`](crate::log::Log::passed_over).
+    /// An ignored file, as an index into [`Log::passed_over`](crate::log::Log::passed_over).
     IgnoredFile(usize),
     SideFile(SideFile),
-    /// By its place among those that were kept.
+    /// An index into the retained problems.
     Problem(usize),
-    /// By its place among those of the log.
+    /// An index into the log's transactions.
     Transaction(usize),
 }
 
@@ -207,7 +205,7 @@ impl Id {
         }
     }
 
-    /// The topic that it is, or is a partition of.
+    /// The topic id of a topic or partition.
     pub fn topic(&self) -> Option<Uuid> {
         match self {
             Self::Topic(id) | Self::Partition(id, _) => Some(*id),
@@ -215,24 +213,24 @@ impl Id {
         }
     }
 
-    /// The name of that topic, where the name leads to it: two topics may have one name.
+    /// The topic's name, if that name resolves to this topic. Two topics can share a name.
     pub fn topic_name<'a>(&self, image: &'a Image) -> Option<&'a str> {
         let topic = image.topics().by_id(self.topic()?)?;
         image.topics().is_named(topic).then(|| &**topic.name())
     }
 
-    /// Its name without its kind: `orders-0`, `3`, `TOPIC:orders/retention.ms`. `topic` is the name of the topic,
-    /// where that is known. Raw.
+    /// The unescaped name without the kind: `orders-0`, `3`, `TOPIC:orders/retention.ms`. `topic` is the topic name, if
+    /// known.
     pub fn name(&self, topic: Option<&str>) -> String {
         let mut name = String::new();
         self.add_name(topic, &mut name);
         name
     }
 
-    /// Adds the same to a text.
+    /// Like `name`, but appends to `out`.
     pub(super) fn add_name(&self, topic: Option<&str>, out: &mut String) {
         let name = match self {
-            // There are millions of them.
+            // Avoids allocating: there can be millions of partitions.
             Self::Topic(id) | Self::Partition(id, _) => {
                 match topic {
                     Some(name) => out.add(name),
@@ -260,7 +258,7 @@ impl Id {
         out.push_str(&name);
     }
 
-    /// `partition orders-0`, `broker 3`, `config retention.ms of topic orders`: as people say it. Raw.
+    /// An unescaped description: `partition orders-0`, `broker 3`, `config retention.ms of topic orders`.
     pub fn words(&self, topic: Option<&str>) -> String {
         let kind = self.kind().name();
         match self {
@@ -286,8 +284,8 @@ impl Id {
         }
     }
 
-    /// Its path in the tree, quoted where a name needs it. A topic is under its name where `topic` gives one,
-    /// else under its id. Files, problems and transactions are found by number.
+    /// The tree path, quoted where needed. Topics are addressed by name if `topic` is given, otherwise by id. Files,
+    /// problems and transactions are addressed by index.
     pub fn path(&self, topic: Option<&str>) -> String {
         let mut path = String::from("/");
         self.descend(topic, &mut |name| {
@@ -297,7 +295,7 @@ impl Id {
         path
     }
 
-    /// Its name in its directory of the tree. Raw.
+    /// The last component of the tree path, unescaped.
     pub fn leaf(&self) -> String {
         let mut leaf = String::new();
         self.descend(None, &mut |name| {
@@ -307,7 +305,7 @@ impl Id {
         leaf
     }
 
-    /// Hands on the names on the way to it in the tree until one is refused. Whether none was.
+    /// Passes each component of the tree path to `take` until it returns false. Returns whether all were accepted.
     pub(super) fn descend(&self, topic: Option<&str>, take: &mut dyn FnMut(&str) -> bool) -> bool {
         let mut at = |names: &[&str]| names.iter().all(|name| take(name));
         match self {
@@ -320,7 +318,7 @@ impl Id {
             Self::Voter(id) => at(&["quorum", "voters", &id.to_string()]),
             Self::EpochLeader(epoch) => at(&["quorum", "epoch-leaders", &epoch.to_string()]),
             Self::ZkMigration => at(&["quorum", "zk-migration"]),
-            // There are millions of them, and most are refused early.
+            // Format lazily: there can be millions of these, and most are rejected early.
             Self::Topic(id) | Self::Partition(id, _) => {
                 at(&["image", "topics"])
                     && match topic {
@@ -346,8 +344,8 @@ impl Id {
         }
     }
 
-    /// Whether Kafka's tree of its image shows it. It shows no quotas of default entities, no credentials of
-    /// mechanisms that it does not know, and nothing of what is outside its image.
+    /// Whether Kafka's image tree includes this object. It omits quotas of default entities, credentials with unknown
+    /// mechanisms, and everything outside the image.
     // Kafka: ClientQuotasImageNode, ScramImageNode.
     pub fn is_in_kafkas_tree(&self) -> bool {
         match self {
@@ -364,13 +362,13 @@ pub fn mechanism_name(code: i8) -> String {
     ScramMechanism(code).name().map_or_else(|| format!("unknown-{code}"), str::to_owned)
 }
 
-/// Whom a quota is for: `user=alice,client-id=<default>`. Raw.
+/// The unescaped name of a quota entity: `user=alice,client-id=<default>`.
 pub fn entity_name(entity: &Entity) -> String {
     let parts = entity.parts().map(|(kind, name)| format!("{kind}={}", name.unwrap_or("<default>")));
     parts.collect::<Vec<_>>().join(",")
 }
 
-/// What a state holds of an object; none when it has no such object.
+/// Looks up an object's data in `state`.
 pub fn find<'a>(state: &'a State, id: &Id) -> Option<Part<'a>> {
     let image = state.image();
     Some(match id {
@@ -383,7 +381,7 @@ pub fn find<'a>(state: &'a State, id: &Id) -> Option<Part<'a>> {
     })
 }
 
-/// What an image holds of an object of the cluster.
+/// Looks up a cluster object's data in `image`.
 pub fn find_in<'a>(image: &'a Image, id: &Id) -> Option<Part<'a>> {
     let cluster = image.cluster();
     Some(match id {
@@ -402,7 +400,7 @@ pub fn find_in<'a>(image: &'a Image, id: &Id) -> Option<Part<'a>> {
         Id::Controller(id) => Part::Controller(cluster.controllers().get(id)?),
         Id::Voter(id) => {
             let set = image.quorum().voters()?;
-            // Of an id that is there twice the last one counts.
+            // If an id appears twice, the last entry wins.
             Part::Voter(set.voters.iter().rfind(|voter| voter.id.0 == *id)?, set.record)
         }
         Id::EpochLeader(epoch) => Part::EpochLeader(image.quorum().leader_of(*epoch)?),
@@ -423,7 +421,7 @@ pub fn find_in<'a>(image: &'a Image, id: &Id) -> Option<Part<'a>> {
         }
         Id::ProducerIds => {
             let next = image.producer_ids();
-            // Kafka: ProducerIdsImage.EMPTY is -1, and a record may say so too.
+            // Kafka: ProducerIdsImage.EMPTY is -1, and a record can also contain -1.
             Part::ProducerIds(next.map(|(next, _)| next).filter(|next| *next != -1), next.map(|(_, at)| at))
         }
         Id::Acl(id) => Part::Record(image.acls().get(id)?),
@@ -433,7 +431,7 @@ pub fn find_in<'a>(image: &'a Image, id: &Id) -> Option<Part<'a>> {
     })
 }
 
-/// The objects of a kind, in their order.
+/// The ids of all objects of a kind, in order.
 pub fn ids(state: &State, kind: Kind) -> Vec<Id> {
     let image = state.image();
     match kind {
@@ -457,7 +455,7 @@ pub fn ids(state: &State, kind: Kind) -> Vec<Id> {
     }
 }
 
-/// The objects of a kind that is compared, in their order.
+/// Like `ids`, but only for kinds that appear in diffs.
 pub fn ids_in(image: &Image, kind: Kind) -> Vec<Id> {
     let cluster = image.cluster();
     match kind {
@@ -507,7 +505,7 @@ pub fn ids_in(image: &Image, kind: Kind) -> Vec<Id> {
     }
 }
 
-/// The static configs that a broker reported, by their keys.
+/// The static configs that a broker reported, sorted by key.
 pub fn static_configs(image: &Image, broker: i32) -> Vec<Id> {
     let registration = image.cluster().brokers().get(&broker).map(|broker| broker.registration);
     let record = registration.and_then(|at| image.records().broker(at));
@@ -534,7 +532,7 @@ mod tests {
                 assert_eq!(kind.field(name), Ok(field));
                 assert!(!field.about.is_empty(), "{name}");
                 assert!(name.chars().all(|c| c.is_ascii_alphanumeric()), "{name}");
-                // Words of the filter language stay free for it.
+                // Filter keywords are reserved.
                 let taken = ["and", "or", "not", "in", "is", "null", "contains", "len"];
                 assert!(!taken.contains(&name), "{name}");
             }

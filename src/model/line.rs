@@ -1,18 +1,18 @@
-//! Values on one line of text.
+//! Single-line formatting of values.
 
 use super::value::{Sink, Value, directory_name, version_range};
 use crate::kafka::{codes, secrets};
 use crate::record::Array;
 use crate::text::{Append as _, ByteSize, JavaDouble, Thousands, escape};
 
-/// How a value is on a line.
+/// The style in which a value is formatted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
     /// Beside its name: `none`, `12,345`, `1, 2`.
     Line,
     /// In a column of a table: `-`, `12,345`, `1,2`.
     Cell,
-    /// For programs: nothing, `12345`, `1,2`.
+    /// Machine-readable: an empty string, `12345`, `1,2`.
     Plain,
     /// `null`, `12345`, `[1,2]`: the same as [`Value`] serializes to.
     Json,
@@ -25,29 +25,29 @@ pub struct Line<'t> {
     form: Form,
     reveal: bool,
     raw: bool,
-    // A bit for each list that is open, the innermost last. Nothing nests as deep as there are bits.
-    /// Whether something is in it.
+    // Bit stacks with one bit per open collection, innermost in the lowest bit. Nesting never reaches 64.
+    /// Whether the collection has any elements yet.
     begun: u64,
-    /// Whether a name is right before.
+    /// Whether a name was just written.
     named: u64,
-    /// Whether it is one of values with names.
+    /// Whether the collection holds named values.
     fields: u64,
 }
 
 impl<'t> Line<'t> {
-    /// A writer that adds to a text.
+    /// Creates a writer that appends to `out`.
     pub fn new(out: &'t mut String, form: Form, reveal: bool) -> Self {
         Self { out, form, reveal, raw: false, begun: 0, named: 0, fields: 0 }
     }
 
-    /// The same without escapes.
+    /// Disables escaping.
     pub(super) fn raw(self) -> Self {
         Self { raw: true, ..self }
     }
 
     #[inline(always)]
     fn join(&mut self) {
-        // What follows its name needs no comma.
+        // No comma between a name and its value.
         if self.named & 1 == 0 && self.begun & 1 == 1 {
             self.out.push(',');
             if self.form == Form::Line {
@@ -76,7 +76,7 @@ impl<'t> Line<'t> {
     }
 
     fn json(&mut self, value: impl serde::Serialize) {
-        // Values and texts always serialize.
+        // Serializing a value or string cannot fail.
         self.out.push_str(&serde_json::to_string(&value).unwrap_or_default());
     }
 
@@ -206,7 +206,7 @@ impl Sink for Line<'_> {
     }
 }
 
-/// Adds what JSON has as a string.
+/// Calls `write`, and quotes its output if the form is JSON.
 fn quoted(form: Form, out: &mut String, write: impl FnOnce(&mut String) -> &mut String) -> &mut String {
     if form != Form::Json {
         return write(out);

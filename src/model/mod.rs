@@ -1,8 +1,7 @@
-//! The objects of a cluster: what each kind is called, what tells two of them apart, and their fields.
+//! The object model of a cluster: kinds, ids and fields.
 //!
-//! This is the one description of them. Tables, the tree, comparisons, histories, JSON and the docs are views over it.
-//! The list of kinds is in `kinds.rs`, and the fields of each are below `fields`. What a record does to an object is in
-//! [`image`](crate::image).
+//! Objects are defined only here. Tables, the tree, diffs, histories, JSON and the docs are views of this model. The
+//! kinds are listed in `kinds.rs` and their fields in `fields`. Records are applied in [`image`](crate::image).
 
 mod about;
 mod change;

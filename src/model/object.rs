@@ -1,4 +1,4 @@
-//! An object that is looked at: what the image holds of it, and its records, read once when a field needs them.
+//! A view of one object: its data in the image, and its records, which are decoded once on first use.
 
 use super::{Derived, Fields, Id, Named, find};
 use crate::image::{
@@ -11,26 +11,26 @@ use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 use std::cell::OnceCell;
 
-/// What the image holds of an object.
+/// The data that the image stores for an object.
 #[derive(Clone, Copy, Debug)]
 pub enum Part<'a> {
     Provenance(Provenance),
-    /// A feature at its level; no record says it where that is 0.
+    /// A feature level and the record that set it. Level 0 may have no record.
     Level(Option<i16>, Option<RecordRef>),
     /// A broker, or one key of its static configs.
     Broker(&'a Broker),
     Controller(&'a Controller),
-    /// A voter, and the record that has the whole set.
+    /// A voter, and the record that contains the voter set.
     Voter(&'a Voter, RecordRef),
     EpochLeader(&'a EpochLeader),
-    /// The code of the state.
+    /// The migration state code.
     ZkMigration(i8, RecordRef),
     Topic(&'a Topic),
-    /// A topic, of which only the record that has it in a cluster mirror is at hand.
+    /// A topic for which only the cluster mirror record is available.
     Mirror(Option<RecordRef>),
-    /// A partition; its topic where that is at hand.
+    /// A partition, and its topic if available.
     Partition(Option<&'a Topic>, &'a Partition),
-    /// A config, an ACL, a credential, a token: one record says all of it.
+    /// An object defined by a single record: a config, ACL, credential or token.
     Record(RecordRef),
     Quota(f64, RecordRef),
     ProducerIds(Option<i64>, Option<RecordRef>),
@@ -38,7 +38,7 @@ pub enum Part<'a> {
     File(&'a LogFile),
     IgnoredFile(&'a IgnoredFile),
     Problem(&'a Problem),
-    /// Nothing: all of it follows from other objects.
+    /// No stored data: everything is derived from other objects.
     Derived,
 }
 
@@ -59,7 +59,7 @@ impl Part<'_> {
         }
     }
 
-    /// The record that says all of it; none where several do.
+    /// The record that fully defines the object, or `None` if no single record does.
     pub fn only_record(self) -> Option<RecordRef> {
         match self {
             Part::Broker(broker) if broker.last != broker.registration => None,
@@ -70,7 +70,7 @@ impl Part<'_> {
     }
 }
 
-/// An object that is looked at.
+/// A view of one object that decodes its records lazily.
 #[derive(Debug)]
 pub struct Object<'a> {
     log: &'a Log,
@@ -95,13 +95,13 @@ impl<'a> Object<'a> {
         }
     }
 
-    /// The object of a state; none when it has no such object.
+    /// Looks up an object in `state`.
     pub fn of(state: &'a State, id: Id) -> Option<Self> {
         let part = find(state, &id)?;
         Some(Self::new(state.image().log(), id, part))
     }
 
-    /// Makes it another partition of the same topic.
+    /// Reuses this object for another partition of the same topic.
     pub fn turn(&mut self, partition: &'a Partition) {
         if let (Id::Partition(_, number), Part::Partition(_, part)) = (&mut self.id, &mut self.part) {
             *number = partition.id();
@@ -133,7 +133,7 @@ impl<'a> Object<'a> {
         Records::of(self.log)
     }
 
-    /// The topic that it is, or is a partition of.
+    /// The topic itself, or the topic of a partition.
     pub fn topic(&self) -> Option<&'a Topic> {
         match self.part {
             Part::Topic(topic) | Part::Partition(Some(topic), _) => Some(topic),
@@ -149,14 +149,14 @@ impl<'a> Object<'a> {
         }
     }
 
-    /// A partition with its lists.
+    /// The partition with its broker lists decoded.
     #[inline]
     pub fn view(&self) -> Option<&PartitionView<'a>> {
         let partition = self.partition()?;
         Some(self.partition.get_or_init(|| self.records().partition(partition)))
     }
 
-    /// A broker with what its records say.
+    /// The broker with its records decoded.
     pub fn broker(&self) -> Option<&BrokerView<'a>> {
         let Part::Broker(broker) = self.part else {
             return None;
@@ -164,7 +164,7 @@ impl<'a> Object<'a> {
         self.broker.get_or_init(|| self.records().registered(broker)).as_ref()
     }
 
-    /// The record that says all of it, or registers a controller.
+    /// The decoded record of a single-record object, or a controller's registration.
     pub fn record(&self) -> Option<&MetadataRecord<'a>> {
         let at = match self.part {
             Part::Record(at) => at,
@@ -182,19 +182,19 @@ impl<'a> Object<'a> {
         }
     }
 
-    /// Its fields with their values; null for what is derived when nothing is given to derive it from.
+    /// All fields with their values. Those that depend on the whole state are null if `derived` is `None`.
     pub fn fields(&self, derived: Option<&Derived<'a>>) -> Fields {
         let named = |field: &'static super::Field| Named { name: field.name.into(), value: field.value(self, derived) };
         self.id.kind().fields().map(named).collect()
     }
 
-    /// The value of a field that does not follow from the whole state; none where the kind has no such field.
+    /// The value of a field that does not depend on the whole state, or `None` if the kind has no such field.
     pub fn get(&self, field: &str) -> Option<super::Value> {
         let field = self.id.kind().fields().find(|known| known.name == field)?;
         Some(field.value(self, None))
     }
 
-    /// Where that record stands.
+    /// The location of the record that last set the object.
     #[inline]
     pub fn origin(&self) -> Option<&Origin> {
         self.origin.get_or_init(|| self.log.origin(self.set_by()?)).as_ref()

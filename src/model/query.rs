@@ -1,4 +1,4 @@
-//! Which objects are asked for, in the words that every command takes: `broker:3`, `topic:orders`, `configs`,
+//! The object query syntax shared by all commands: `broker:3`, `topic:orders`, `configs`,
 //! `/image/topics/byName/orders/3`.
 
 use super::{About, Id, Kind, Object, TopicNames, entity_name};
@@ -10,7 +10,7 @@ use crate::text::path::{Component, split};
 use crate::text::{Pattern, distance};
 use std::str::FromStr;
 
-/// What can be asked for, for the help of all commands that take it.
+/// Help text for the query syntax.
 pub const OBJECTS: &str = "\
 Objects:
   orders, topic:orders            a topic with its partitions and configs
@@ -26,32 +26,33 @@ Objects:
   brokers, voters, epoch-leaders  all of a kind; any kind of `kraftlens list`
   /image/topics/byName/orders/*   entries of the tree, with wildcards";
 
-/// Objects that are asked for.
+/// A selection of objects.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Query {
     Anything,
     /// All objects of a kind.
     Kind(Kind),
-    /// An object by its name, with what belongs to it. The name is as [`Id::name`] writes it, or its beginning.
+    /// A named object and everything that belongs to it. The name is that of [`Id::name`], or its part before or after
+    /// a slash.
     Named(Kind, String),
     /// A partition of a topic by name or id.
     Partition(String, i32),
-    /// The ACLs that apply to a resource, by its name, a prefix or `*`.
+    /// The ACLs that match a resource by name, prefix or `*`.
     Acls(AclResourceType, String),
-    /// All that is about a user.
+    /// Everything related to a user.
     User(String),
     /// The quotas of a client id.
     Client(String),
-    /// The nodes that a path leads to, and all below them.
+    /// The nodes that match a path, and their descendants.
     Path(Vec<PathPart>),
 }
 
 /// A component of a path.
 #[derive(Clone, Debug, PartialEq)]
 pub enum PathPart {
-    /// This very name.
+    /// An exact name.
     Name(String),
-    /// This name, or any that the pattern fits.
+    /// This name, or any name that matches the pattern.
     Like(String, Pattern),
 }
 
@@ -65,7 +66,7 @@ impl PathPart {
 }
 
 impl Query {
-    /// Reads a path of the tree.
+    /// Parses a tree path.
     pub fn path(text: &str) -> Self {
         let part = |component| match component {
             Component::Exact(name) => PathPart::Name(name),
@@ -92,7 +93,7 @@ impl Query {
     }
 }
 
-/// Why a text names no object.
+/// The error for an invalid query.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoQuery(String);
 
@@ -104,7 +105,7 @@ impl std::fmt::Display for NoQuery {
 
 impl std::error::Error for NoQuery {}
 
-/// A word alone that is no kind is the name or id of a topic.
+/// A bare word that is not a kind is parsed as a topic name or id.
 impl FromStr for Query {
     type Err = NoQuery;
 
@@ -156,7 +157,7 @@ impl FromStr for Query {
                 });
                 resource.map_or_else(|| wrong("acl:topic:payments"), Ok)
             }
-            // Types of resources are written in capitals, and typed in any case.
+            // Resource types are uppercase, but accepted in any case.
             Kind::Config => Ok(Self::Named(
                 kind,
                 match name.split_once(':') {
@@ -170,7 +171,7 @@ impl FromStr for Query {
 }
 
 impl Query {
-    /// Whether something is asked for.
+    /// Whether the query matches `about`.
     pub fn fits(&self, about: &About<'_>) -> bool {
         let Some(kind) = about.kind else {
             return matches!(self, Self::Anything);
@@ -233,7 +234,7 @@ impl Query {
         }
     }
 
-    /// Whether just this kind of objects is asked for, and not what else belongs to an object.
+    /// Whether the query targets `kind` directly, as opposed to including it as part of another object.
     pub fn is_only(&self, kind: Kind) -> bool {
         match self {
             Self::Kind(own) | Self::Named(own, _) => *own == kind,
@@ -244,7 +245,7 @@ impl Query {
     }
 }
 
-/// The paths in the tree of the objects that a name asks for: of `topic:orders`, but not of a kind or a path.
+/// The tree paths of the objects that a query such as `topic:orders` names. Empty for kind and path queries.
 pub fn paths(query: &Query, state: &State) -> Vec<String> {
     let image = state.image();
     let topic = |name: &str| image.topics().by_name(name).or_else(|| image.topics().by_id(name.parse().ok()?));
@@ -267,7 +268,7 @@ pub fn paths(query: &Query, state: &State) -> Vec<String> {
     found.map(|object| object.id().path(None)).collect()
 }
 
-/// The objects that are nearest to one that is not there, at most three, as they are asked for. Raw.
+/// Suggests up to three similar objects for a query with no match, in unescaped query syntax.
 pub fn near(query: &Query, image: &Image, names: &TopicNames<'_>) -> Vec<String> {
     const NEAREST: usize = 3;
     let topics = || names.iter().map(|(_, name)| name.to_str().into_owned());
@@ -280,7 +281,7 @@ pub fn near(query: &Query, image: &Image, names: &TopicNames<'_>) -> Vec<String>
             None => (Kind::Topic, topic.clone(), topics().collect()),
         },
         Query::Named(Kind::Topic, name) => {
-            // What has this name and is something else.
+            // Prefer objects of other kinds with this exact name.
             let partition = name.rsplit_once('-').and_then(|(topic, n)| {
                 image.topics().by_name(topic)?.partition(n.parse().ok()?).map(|_| Kind::Partition)
             });

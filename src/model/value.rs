@@ -1,7 +1,7 @@
-//! Values of fields.
+//! Field values.
 //!
-//! A field writes its value to a [`Sink`], which prints it or keeps it. A [`Value`] is a value that was kept: for
-//! comparing, sorting, and showing one object.
+//! A field writes its value to a [`Sink`], which prints or stores it. A [`Value`] is the stored form, used for
+//! comparing, sorting and showing a single object.
 
 use super::line::{Form, Line};
 use crate::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
@@ -11,41 +11,38 @@ use crate::text::{JavaDouble, Rfc3339};
 use serde::ser::{Serialize, SerializeMap, SerializeSeq, Serializer};
 use std::borrow::Cow;
 
-/// A value. Text is raw: whoever prints to a terminal escapes it.
+/// A field value. Text is unescaped, so callers must escape it for a terminal.
 #[derive(Clone, Debug)]
 pub enum Value {
-    /// Nothing: no rack, no leader.
+    /// No value, such as no rack or no leader.
     Null,
     Bool(bool),
-    /// A number that identifies: an id, an offset, an epoch, a level.
+    /// An identifying number: an id, offset, epoch or level.
     Int(i64),
-    /// A number of things.
     Count(u64),
-    /// Bytes.
+    /// A size in bytes.
     Size(u64),
     Real(f64),
-    /// Milliseconds since 1970; below 0 there is none.
+    /// Milliseconds since 1970. Negative means no time.
     Time(Timestamp),
     Uuid(Uuid),
-    /// The id of a log directory, of which some have a meaning (`DirectoryId`).
+    /// A log directory id. Some ids are reserved (`DirectoryId`).
     Directory(Uuid),
     /// The lowest and the highest supported level of a feature.
     Range(i16, i16),
-    /// Host, port and, where it is known, the code of the security protocol.
+    /// Host, port and, if known, the security protocol code.
     Endpoint(String, u16, Option<i16>),
     Text(String),
-    /// Compared as it is, and printed as `[redacted]`.
+    /// Compared by its real value, but printed as `[redacted]`.
     Secret(String),
     List(Vec<Value>),
-    /// Values with names.
     Fields(Fields),
 }
 
-/// Values with names, in the order in which they are shown.
+/// Named values in display order.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Fields(Vec<Named>);
 
-/// A value with its name.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Named {
     /// A camel-case name, or a name from the input.
@@ -55,16 +52,16 @@ pub struct Named {
 
 /// Where a field writes its value.
 pub trait Sink {
-    /// A value that is neither a text nor made of others.
+    /// Writes a value that is neither text nor a collection.
     fn scalar(&mut self, value: &Value);
-    // Those of which there are millions are written without making a value.
+    // Fast paths: sinks can override these to avoid building millions of `Value`s.
     fn null(&mut self) {
         self.scalar(&Value::Null);
     }
     fn bool(&mut self, yes: bool) {
         self.scalar(&Value::Bool(yes));
     }
-    /// A number that identifies.
+    /// Writes an identifying number, such as an id or offset.
     fn int(&mut self, number: i64) {
         self.scalar(&Value::Int(number));
     }
@@ -72,25 +69,24 @@ pub trait Sink {
     fn secret(&mut self, text: &str);
     /// Begins a list; [`Sink::end`] ends it.
     fn list(&mut self);
-    /// A list of numbers that identify.
+    /// Writes a list of identifying numbers.
     fn ints(&mut self, numbers: Array<'_, i32>) {
         self.list();
         numbers.iter().for_each(|number| self.int(number.into()));
         self.end();
     }
-    /// Begins values with names; each follows its name.
+    /// Begins a group of named values. Call `name` before each value.
     fn fields(&mut self);
     fn name(&mut self, name: &str);
     fn end(&mut self);
 }
 
-/// What can be written as the value of a field.
+/// A type that can be written as a field value.
 pub trait Put {
     fn put(self, to: &mut dyn Sink);
 }
 
 impl dyn Sink + '_ {
-    /// Writes a value.
     pub fn put(&mut self, value: impl Put) {
         value.put(self);
     }
@@ -243,7 +239,7 @@ impl From<Vec<Value>> for Value {
     }
 }
 
-/// Keeps what is written to it.
+/// A sink that builds a `Value`.
 #[derive(Debug, Default)]
 pub struct Keep {
     open: Vec<Value>,
@@ -252,7 +248,7 @@ pub struct Keep {
 }
 
 impl Keep {
-    /// What was written, null when nothing was.
+    /// The value written, or null if there was none.
     pub fn value(self) -> Value {
         self.done.unwrap_or(Value::Null)
     }
@@ -299,21 +295,21 @@ impl Sink for Keep {
 }
 
 impl Value {
-    /// On one line, raw, secrets masked.
+    /// Formats the value on one line, unescaped and with secrets masked.
     pub fn inline(&self) -> String {
         let mut out = String::new();
         (&mut Line::new(&mut out, Form::Line, false).raw() as &mut dyn Sink).put(self);
         out
     }
 
-    /// On one line in a form, safe for a terminal, secrets masked.
+    /// Formats the value on one line in `form`, escaped for a terminal and with secrets masked.
     pub fn written(&self, form: Form) -> String {
         let mut out = String::new();
         (&mut Line::new(&mut out, form, false) as &mut dyn Sink).put(self);
         out
     }
 
-    /// Whether there is nothing in it: null, or an empty list.
+    /// Whether the value is null or an empty collection.
     pub fn is_nothing(&self) -> bool {
         match self {
             Self::Null => true,
@@ -323,7 +319,7 @@ impl Value {
         }
     }
 
-    /// The same with its secrets as plain text.
+    /// Converts secrets to plain text.
     pub fn revealed(self) -> Self {
         match self {
             Self::Secret(text) => Self::Text(text),
@@ -341,7 +337,7 @@ impl Value {
         }
     }
 
-    /// The text that it is; none for a secret.
+    /// The text, or `None` for secrets and other types.
     pub fn as_text(&self) -> Option<&str> {
         match self {
             Self::Text(text) => Some(text),
@@ -350,7 +346,7 @@ impl Value {
     }
 }
 
-// NaN is a value that quotas may have, and it is the same as itself here.
+// A quota can be NaN, so NaN must equal itself here.
 impl PartialEq for Value {
     fn eq(&self, other: &Self) -> bool {
         match (self, other) {
@@ -395,11 +391,11 @@ pub fn version_range(min: i16, max: i16) -> String {
 /// A line of readable text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TextLine {
-    /// How deep it is nested.
+    /// The nesting depth.
     pub depth: usize,
-    /// The name; empty for an element of a list. Raw.
+    /// The unescaped name; empty for a list element.
     pub label: String,
-    /// The value; empty when it follows in deeper lines. Raw.
+    /// The unescaped value; empty if it follows on nested lines.
     pub value: String,
 }
 
@@ -408,7 +404,6 @@ impl Fields {
         Self::default()
     }
 
-    /// With one more.
     pub fn with(mut self, name: impl Into<Cow<'static, str>>, value: impl Into<Value>) -> Self {
         self.add(name, value);
         self
@@ -418,12 +413,12 @@ impl Fields {
         self.0.push(Named { name: name.into(), value: value.into() });
     }
 
-    /// The same with their secrets as plain text.
+    /// Converts secrets to plain text.
     pub fn revealed(self) -> Self {
         self.into_iter().map(|Named { name, value }| Named { name, value: value.revealed() }).collect()
     }
 
-    /// With all of some others behind its own.
+    /// Appends `others`.
     pub fn and(mut self, others: Self) -> Self {
         self.0.extend(others.0);
         self

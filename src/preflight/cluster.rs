@@ -1,5 +1,5 @@
-//! Who takes part in the decision: what is finalized, what each registration supports, which controller
-//! decides, and which static voters it wants to see registered.
+//! The input of a feature update: finalized levels, each registration's supported ranges, the active controller, and
+//! the static voters that must be registered.
 
 use crate::ids::Epoch;
 use crate::image::Image;
@@ -14,39 +14,37 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
-/// Supported ranges by feature, both ends possible. A feature that is not listed counts as 0 to 0.
+/// Inclusive supported ranges by feature. An unlisted feature counts as 0 to 0.
 pub type Ranges = BTreeMap<Arc<str>, (i16, i16)>;
 
-/// What the user says about a cluster that its log does not hold.
+/// User-supplied facts that the log does not contain.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Given {
-    /// The software of the active controller.
+    /// The release of the active controller.
     pub release: Option<Release>,
     /// The static voters and where they come from.
     pub voters: Option<(Vec<i32>, VoterSource)>,
-    /// Whether an earlier state is asked for, of which the files beside the log know nothing.
+    /// Whether an earlier state was requested, to which the files next to the log do not apply.
     pub earlier: bool,
 }
 
 /// A registered broker or controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
-    /// Its node id.
     pub id: i32,
-    /// What it supports.
     pub ranges: Arc<Ranges>,
-    /// Of a controller.
+    /// Controllers only.
     pub decommissioned: bool,
-    /// Of a broker: whether it is fenced.
+    /// Brokers only.
     pub fenced: bool,
-    /// Names that its list has more than once; the last counts.
+    /// Features listed more than once; the last entry wins.
     pub repeated: Vec<Arc<str>>,
-    /// The registration; none for one that is only supposed.
+    /// `None` for a simulated node.
     pub registration: Option<RecordRef>,
 }
 
 impl Member {
-    /// Whether any range is open to 32767, as no software writes it by itself.
+    /// Whether any range extends to 32767, which no release registers on its own.
     pub fn permissive(&self) -> bool {
         self.ranges.values().any(|(_, max)| *max == i16::MAX)
     }
@@ -59,86 +57,82 @@ impl Member {
     /// The oldest release that registers these levels of metadata.version.
     pub fn release(&self) -> Option<Release> {
         let (_, max) = self.range(METADATA_VERSION);
-        // The release in the making shares its first levels with the one before it, where they are unstable.
+        // The upcoming release shares its first levels with the previous one, where they are unstable.
         levels::first_release(max)
             .filter(|&release| release != levels::NEXT.0 || levels::first_known(max) == Some(release))
     }
 }
 
-/// Where the leader is known from.
+/// How the leader was determined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LeaderSource {
     /// The last leader change of the log.
     Log(RecordRef),
-    /// `quorum-state`, which knows of a later epoch than the log.
+    /// `quorum-state`, if it has a later epoch than the log.
     QuorumState,
 }
 
-/// Who leads the quorum, and so decides.
+/// The quorum leader, which decides on feature updates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Leader {
-    /// Its node id.
     pub id: i32,
     /// The epoch that it leads.
     pub epoch: Epoch,
-    /// Where that is known from.
     pub source: LeaderSource,
 }
 
-/// Where the ranges of the active controller's software are known from.
+/// How the active controller's supported ranges were determined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RangeSource {
-    /// A release that was named.
+    /// The release given by the user.
     Given,
     /// The leader's own registration.
     Registration,
     /// The newest release of the brokers, because controllers do not register at this level.
     Brokers,
-    /// The newest release that is known, because the leader is not.
+    /// The newest known release, because the leader is unknown.
     NoLeader,
-    /// The newest release that is known, because the leader has no registration.
+    /// The newest known release, because the leader has no registration.
     NotRegistered,
-    /// The newest release that is known, because the leader's registration is open to 32767.
+    /// The newest known release, because the leader's ranges are empty or extend to 32767.
     Permissive,
 }
 
 /// The active controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Local {
-    /// Who it is, as far as that is known.
+    /// `None` if unknown.
     pub leader: Option<Leader>,
-    /// The release of its software: named, or the oldest that has these ranges.
+    /// The given release, or the oldest one with these ranges.
     pub release: Option<Release>,
-    /// What it supports.
     pub ranges: Arc<Ranges>,
-    /// Where that is known from.
+    /// Where `ranges` comes from.
     pub source: RangeSource,
 }
 
 impl Local {
-    /// Its node id.
     pub fn id(&self) -> Option<i32> {
         self.leader.map(|l| l.id)
     }
 }
 
-/// Where the static voters are known from.
+/// How the static voters were determined.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum VoterSource {
     /// Named on the command line.
     Named,
     /// `controller.quorum.voters` of a file.
     Config(Arc<Path>),
-    /// The voters of the last leader change, which in a static quorum are those.
+    /// The last leader change, which in a static quorum lists the static voters.
     LeaderChange(RecordRef),
     /// `quorum-state` of a static quorum.
     QuorumState,
-    /// Nothing names any.
+    /// Unknown.
     Nowhere,
 }
 
 impl VoterSource {
-    /// Where that is, in words.
+    /// Describes the source.
     pub fn words(&self) -> String {
         match self {
             Self::Named => "--voters".to_owned(),
@@ -154,14 +148,13 @@ impl VoterSource {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StaticVoters {
     pub ids: Vec<i32>,
-    /// Where they are known from.
     pub source: VoterSource,
 }
 
-/// A cluster as the decision sees it.
+/// The cluster state relevant to a feature update.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cluster {
-    /// The finalized level; none in a log that 3.0 to 3.2 began.
+    /// The finalized level; `None` in a log created by 3.0 to 3.2.
     pub metadata_version: Option<i16>,
     /// 0 in a static quorum.
     pub kraft_version: i16,
@@ -173,9 +166,9 @@ pub struct Cluster {
     pub controllers: BTreeMap<i32, Member>,
     /// The active controller.
     pub local: Local,
-    /// Those that must be registered.
+    /// The voters that must be registered.
     pub static_voters: StaticVoters,
-    /// The ids of the voters in the log; none in a static quorum.
+    /// The ids of the voters in the log; `None` in a static quorum.
     pub live_voters: Option<Vec<i32>>,
     /// Whether a migration from ZooKeeper has begun and is not finished, or has left a broker behind.
     pub migrates: bool,
@@ -184,7 +177,6 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Reads what an image and the flags tell.
     pub fn of(image: &Image, given: &Given) -> Self {
         let records = image.records();
         let metadata_version = image.features().metadata_version().map(|(level, _)| level);
@@ -230,7 +222,7 @@ impl Cluster {
         }
     }
 
-    /// Whether registrations of controllers are looked at. It is the level before the change that decides.
+    /// Whether controller registrations are checked. This depends on the level before the change.
     // Kafka: MetadataVersion.isControllerRegistrationSupported.
     pub fn controllers_count(&self) -> bool {
         self.metadata_version.is_some_and(|level| level >= levels::CONTROLLERS_REGISTER)
@@ -244,40 +236,40 @@ impl Cluster {
         }
     }
 
-    /// Whether the active controller asks for the voters in the log, and not for those of its configuration.
+    /// Whether the active controller checks the voters in the log rather than those in its configuration.
     pub fn asks_live_voters(&self) -> bool {
         self.live_voters.is_some() && self.local.release >= Some(levels::LIVE_VOTERS_REGISTER)
     }
 
-    /// The nodes that belong to the quorum, by its voters or as static voters.
+    /// The union of live and static voters.
     pub fn voters(&self) -> BTreeSet<i32> {
         let live = self.live_voters.iter().flatten();
         live.chain(&self.static_voters.ids).copied().collect()
     }
 
-    /// Whether the active controller is a broker as well, and known by that alone.
+    /// Whether the active controller is also a broker, and known only from that registration.
     pub fn is_led_by_broker(&self) -> bool {
         self.local.source == RangeSource::Brokers && self.local.id().is_some_and(|id| self.brokers.contains_key(&id))
     }
 
-    /// Whether a node belongs to the quorum, by its voters or as a static voter.
+    /// Whether a node is a live or static voter.
     pub fn is_voter(&self, id: i32) -> bool {
         let live = self.live_voters.as_ref();
         self.static_voters.ids.contains(&id) || live.is_some_and(|ids| ids.contains(&id))
     }
 }
 
-/// The range of a feature in a list.
+/// The range of a feature; 0 to 0 if it is not listed.
 pub(super) fn range(ranges: &Ranges, feature: &str) -> (i16, i16) {
     // Kafka: QuorumFeatures.DISABLED.
     ranges.get(feature).copied().unwrap_or((0, 0))
 }
 
-/// The most features of a registration that are kept: releases have up to ten, and only a hostile log more
-/// than a few dozen.
+/// The maximum number of features kept per registration. Releases have up to ten; only a malicious log has more than a
+/// few dozen.
 const MOST_FEATURES: usize = 256;
 
-// Kafka: BrokerRegistration and ControllerRegistration make a map of the list, so the last entry counts.
+// Kafka: BrokerRegistration and ControllerRegistration turn the list into a map, so the last entry wins.
 fn member<'a>(
     id: i32,
     registration: RecordRef,
@@ -304,7 +296,7 @@ fn member<'a>(
     Member { id, ranges: Arc::new(ranges), decommissioned, fenced, repeated, registration: Some(registration) }
 }
 
-/// What a release registers.
+/// The ranges that a release registers.
 pub(super) fn ranges_of(release: Release) -> Arc<Ranges> {
     let ranges = features::supported_ranges(release);
     Arc::new(ranges.map(|(name, min, max)| (name.into(), (min, max))).collect())
@@ -358,7 +350,7 @@ fn local(
     Local { leader, release, ranges, source }
 }
 
-/// The newest release that brokers run: of those that are up, where there are any.
+/// The newest release among the brokers that are up, or else among all brokers.
 fn newest_of(brokers: &BTreeMap<i32, Member>) -> Option<Release> {
     let release = |broker: &Member| broker.release().filter(|_| !broker.permissive());
     let up = brokers.values().filter(|broker| !broker.fenced).filter_map(release).max();
@@ -383,7 +375,7 @@ fn static_voters(image: &Image, kraft_version: i16, given: &Given) -> StaticVote
     if let Some((ids, source)) = &given.voters {
         return StaticVoters { ids: ids.clone(), source: source.clone() };
     }
-    // Kafka: LeaderState writes the voters that the leader knows, in a static quorum its own setting.
+    // Kafka: LeaderState writes the voters that the leader knows, which in a static quorum come from its config.
     let last = image.quorum().leaders().last();
     let known = (kraft_version == 0 && image.quorum().voters().is_none())
         .then(|| {

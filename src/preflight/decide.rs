@@ -1,4 +1,4 @@
-//! The decision itself.
+//! Decides whether Kafka accepts a feature update.
 
 use super::cluster::{Cluster, range};
 use super::request::{Change, Kind};
@@ -9,21 +9,21 @@ use crate::text::named;
 use std::sync::Arc;
 
 named! {
-    /// Who reads the registrations.
+    /// Which build of Kafka interprets the registrations.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum Reading {
-        /// Kafka as it is released: that a controller is decommissioned means nothing to it.
+        /// Released Kafka, which does not know about decommissioning.
         Stock = "stock",
-        /// Patched Kafka: the registration of a decommissioned controller does not count, neither as one that blocks nor
-        /// as the one that a voter must have.
+        /// Patched Kafka ignores a decommissioned controller's registration: it neither blocks a level nor counts as a
+        /// voter's required registration.
         Patched = "patched",
     }
 }
 
-/// Whose range does not hold a level.
+/// The node that does not support a level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Who {
-    /// The active controller, by the software that it runs.
+    /// The active controller, judged by its software rather than its registration.
     Local,
     /// A registered broker, fenced or not.
     Broker(i32),
@@ -38,23 +38,21 @@ pub enum Refusal {
     NoMetadataVersion,
     /// The level is below 0.
     Negative,
-    /// A range does not hold the level.
+    /// The level is outside a node's supported range.
     Unsupported {
-        /// Whose.
         who: Who,
         /// The range; 0 to 0 when the feature is not listed.
         range: (i16, i16),
     },
     /// A voter has no registration that counts.
     NotRegistered {
-        /// The voter.
         id: i32,
-        /// Whether it is registered, and decommissioned.
+        /// Whether it is registered but decommissioned.
         decommissioned: bool,
     },
-    /// The level is below the finalized one, and an upgrade was asked for.
+    /// An upgrade to a level below the finalized one.
     Lowers,
-    /// The level is above the finalized one, and a downgrade was asked for.
+    /// A downgrade to a level above the finalized one.
     Raises,
     /// The feature has no such level.
     NotALevel,
@@ -67,9 +65,8 @@ pub enum Refusal {
     NoWayBack,
     /// No feature has this name.
     NotAFeature,
-    /// Another feature must be at least at a level first.
+    /// Another feature must reach a minimum level first.
     Requires {
-        /// The other feature.
         feature: &'static str,
         /// The level that it must have.
         level: i16,
@@ -79,35 +76,35 @@ pub enum Refusal {
 }
 
 named! {
-    /// What a log cannot tell and the change still needs.
+    /// A caveat on an accepted change that cannot be checked in the log.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum Condition {
-        /// The leader must have learnt in its epoch, from each static voter, its directory id and that it
-        /// supports kraft.version 1.
+        /// In the current epoch, every static voter must have sent the leader its directory id and its support for
+        /// kraft.version 1.
         EveryVoterUp = "every-voter-up",
-        /// The active controller's release takes the level and writes a record that has no effect; 4.1 is the
-        /// first that raises kraft.version of a cluster.
+        /// The active controller accepts the level but writes a record that has no effect. Only 4.1 and later can
+        /// upgrade kraft.version.
         NoEffect = "no-effect",
     }
 }
 
-/// What becomes of one change.
+/// The outcome of one change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     pub change: Change,
     /// The finalized level.
     pub from: i16,
-    /// All reasons against it, in the order in which Kafka looks. It stops at the first; among brokers, and
-    /// among controllers, its order is that of a hash map.
+    /// All reasons for refusal, in the order Kafka checks them. Kafka stops at the first, and visits brokers and
+    /// controllers in hash map order.
     pub refusals: Vec<Refusal>,
-    /// What it is accepted under.
+    /// Caveats, if the change is accepted.
     pub conditions: Vec<Condition>,
 }
 
-/// The first release that raises kraft.version of a cluster that runs.
+/// The first release that can upgrade kraft.version on a running cluster.
 pub const KRAFT_UPGRADES: Release = Release::new(4, 1);
 
-/// Decides each change, as if all are asked for at once.
+/// Decides each change, treating all as one request.
 // Kafka: FeatureControlManager.updateFeatures and updateFeature.
 pub fn decide(cluster: &Cluster, changes: &[Change], reading: Reading) -> Vec<Verdict> {
     let one = |change: &Change| {
@@ -191,7 +188,7 @@ fn metadata_version(cluster: &Cluster, change: &Change, refusals: &mut Vec<Refus
     }
 }
 
-// Kafka: LeaderState.maybeAppendUpgradedKRaftVersion; a downgrade to the same level is let pass.
+// Kafka: LeaderState.maybeAppendUpgradedKRaftVersion; a downgrade to the same level is accepted.
 fn kraft_version(cluster: &Cluster, change: &Change, refusals: &mut Vec<Refusal>, conditions: &mut Vec<Condition>) {
     let from = cluster.kraft_version;
     if change.level > 1 && change.kind == Kind::Upgrade {
@@ -225,7 +222,7 @@ fn other(cluster: &Cluster, change: &Change, all: &[Change], refusals: &mut Vec<
         let asked = all.iter().find(|c| *c.feature == *name);
         asked.map_or_else(|| cluster.level(name), |c| c.level)
     };
-    // Kafka: any level above 0 wants the lowest metadata.version that 4.x reads.
+    // Kafka: any level above 0 requires at least the lowest metadata.version that 4.x supports.
     let requires = std::iter::once(&(METADATA_VERSION, MINIMUM_4X)).chain(level.requires);
     for &(feature, needed) in requires {
         let has = proposed(feature);
@@ -236,7 +233,7 @@ fn other(cluster: &Cluster, change: &Change, all: &[Change], refusals: &mut Vec<
 }
 
 impl Refusal {
-    /// The word of JSON.
+    /// The identifier used in JSON output.
     pub fn name(&self) -> &'static str {
         match self {
             Self::NoMetadataVersion => "no-metadata-version",
@@ -262,7 +259,7 @@ impl Verdict {
 }
 
 impl Change {
-    /// The first release that supports the level; none when no known one does.
+    /// The first known release that supports the level, if any.
     pub fn first_release(&self) -> Option<Release> {
         first_release(&self.feature, self.level)
     }

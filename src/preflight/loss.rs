@@ -1,4 +1,4 @@
-//! What raising a feature brings, and what lowering it takes away.
+//! What a feature upgrade adds and a downgrade removes.
 
 use super::cluster::Cluster;
 use super::request::Request;
@@ -8,26 +8,26 @@ use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
 use crate::model::{Kind, find_in, ids_in};
 use crate::record::MetadataRecord;
 
-/// What one lowered feature takes away.
+/// What downgrading one feature removes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Loss {
     pub feature: String,
-    /// What each level above the new one had brought, the highest first.
+    /// What each level above the target introduced, highest first.
     pub brought: Vec<(i16, &'static str)>,
-    /// What the state holds that the new level has no records for. Kafka refuses such a downgrade of
-    /// metadata.version rather than lose it.
+    /// Objects in the state that the target level cannot represent. Kafka refuses such a downgrade of metadata.version
+    /// rather than lose them.
     pub held: Vec<Held>,
 }
 
-/// A kind of thing that would be lost, and how much of it there is.
+/// A kind of object that would be lost, and its count.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Held {
-    /// What it is, in the plural.
+    /// A plural noun phrase.
     pub what: &'static str,
     pub count: u64,
 }
 
-/// What each level of the other features brought.
+/// What each level introduced, for features other than metadata.version.
 const BROUGHT: &[(&str, i16, &str)] = &[
     (ELR_VERSION, 1, "eligible leader replicas (KIP-966)"),
     ("group.version", 1, "the consumer group protocol of KIP-848"),
@@ -38,7 +38,7 @@ const BROUGHT: &[(&str, i16, &str)] = &[
     ("transaction.version", 2, "the transaction protocol of KIP-890"),
 ];
 
-/// Tells, for each change that lowers a feature, what goes with it.
+/// Returns the loss for each change that lowers a feature.
 pub fn losses(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Loss> {
     let lowered = request
         .changes
@@ -59,7 +59,7 @@ pub fn losses(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Loss> 
                 let brought = BROUGHT.iter().rev();
                 let brought = brought.filter(|(name, level, _)| *name == &*change.feature && gone(*level));
                 loss.brought = brought.map(|&(_, level, what)| (level, what)).collect();
-                // Kafka: FeaturesImage.isElrEnabled decides whether an image writes them down again.
+                // Kafka: FeaturesImage.isElrEnabled decides whether an image still writes the ELRs.
                 if *change.feature == *ELR_VERSION {
                     loss.held = held(image, &[23]);
                 }
@@ -69,7 +69,7 @@ pub fn losses(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Loss> 
         .collect()
 }
 
-/// What the state holds of the records that these levels brought.
+/// Counts the objects in the state that need one of the `crossed` levels.
 fn held(image: &Image, crossed: &[i16]) -> Vec<Held> {
     let mut all = Vec::new();
     let mut add = |what, count: u64| {
@@ -115,7 +115,7 @@ fn held(image: &Image, crossed: &[i16]) -> Vec<Held> {
             );
         }
     }
-    // Of topics and partitions every level has records.
+    // Topic and partition records exist at every level.
     let has_level = |kind: &&Kind| kind.is_in_kafkas_tree() && !matches!(kind, Kind::Topic | Kind::Partition);
     for kind in Kind::ALL.iter().filter(has_level) {
         let ids = ids_in(image, *kind);
@@ -128,7 +128,7 @@ fn held(image: &Image, crossed: &[i16]) -> Vec<Held> {
 }
 
 impl Loss {
-    /// The lowest level that metadata.version can be lowered to from one level.
+    /// The lowest metadata.version reachable by a downgrade from `from`.
     pub fn lowest_reachable(from: i16) -> Option<LevelText> {
         let mut levels = levels::LEVELS.iter().rev();
         let blocker = levels.find(|l| l.level <= from && l.changes_metadata)?;

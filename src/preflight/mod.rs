@@ -1,10 +1,10 @@
-//! Whether the active controller would accept a change of feature levels, and who blocks it.
+//! Whether the active controller would accept a change of feature levels, and which nodes block it.
 //!
-//! Follows `FeatureControlManager.updateFeatures` of 4.4.0 with `QuorumFeatures`, `ClusterControlManager`
-//! and, for kraft.version, `LeaderState`. What a registration says decides, never whether the node is
-//! alive. Where Kafka stops at the first node that blocks, all of them are reported.
+//! Follows `FeatureControlManager.updateFeatures` of 4.4.0 with `QuorumFeatures`, `ClusterControlManager` and, for
+//! kraft.version, `LeaderState`. Only registrations matter, not whether a node is alive. Kafka stops at the first
+//! blocking node; this module reports all of them.
 //!
-//! Stock Kafka and patched Kafka answer: only the second ignores the registrations of decommissioned controllers.
+//! Models both stock and patched Kafka. Only the latter ignores the registrations of decommissioned controllers.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -32,51 +32,47 @@ use crate::kafka::levels::{self, LevelText};
 /// What stock or patched Kafka answers.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Answer {
-    /// Which of them.
     pub reading: Reading,
-    /// For each change that was asked for, in that order.
+    /// One per requested change, in request order.
     pub verdicts: Vec<Verdict>,
-    /// Decommissioned controllers that it ignored, by rising id.
+    /// The decommissioned controllers that were ignored, by ascending id.
     pub skipped: Vec<i32>,
-    /// What would make it accept; nothing when it does.
+    /// How to get the request accepted; `None` if it already is.
     pub remedy: Option<Remedy>,
 }
 
 impl Answer {
-    /// Whether all that was asked for is accepted. One refusal fails the whole request.
+    /// Whether every change is accepted. One refusal fails the whole request.
     pub fn accepted(&self) -> bool {
         self.verdicts.iter().all(|v| v.refusals.is_empty())
     }
 }
 
 impl Preflight {
-    /// What the first of them answers.
+    /// Whether the first answer accepts the request.
     pub fn accepted(&self) -> bool {
         self.answers.first().is_none_or(Answer::accepted)
     }
 
-    /// Whether Kafka says yes to something, and then nothing changes.
+    /// Whether Kafka accepts a change that then has no effect.
     pub fn is_in_vain(&self) -> bool {
         self.answers.iter().flat_map(|answer| &answer.verdicts).any(Verdict::is_in_vain)
     }
 }
 
-/// The answer of `preflight`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Preflight {
-    /// What was asked.
     pub request: Request,
-    /// Who was asked about.
     pub cluster: Cluster,
-    /// One for each that was asked; the first decides.
+    /// One per requested `Reading`; the first determines the result.
     pub answers: Vec<Answer>,
-    /// What lowering takes away: for each lowered feature.
+    /// One per downgraded feature.
     pub losses: Vec<Loss>,
-    /// What deserves a look beside the decision.
+    /// Notes for the operator that do not affect the decision.
     pub remarks: Vec<Remark>,
 }
 
-/// Asks a state whether a request would be accepted.
+/// Checks whether a request would be accepted in this state.
 pub fn preflight(state: &State, request: &Request, given: &Given, readings: &[Reading]) -> Preflight {
     let cluster = Cluster::of(state.image(), given);
     let request = &request.of_tools(request.tools(cluster.local.release));
@@ -87,7 +83,7 @@ pub fn preflight(state: &State, request: &Request, given: &Given, readings: &[Re
     Preflight { request: request.clone(), cluster, answers, losses, remarks }
 }
 
-/// What becomes of the other levels that a release in the making may end up with.
+/// Reports the outcome for the other levels that an upcoming release may end up with.
 fn open_levels(cluster: &Cluster, request: &Request, readings: &[Reading]) -> Option<Remark> {
     let asked = request.release?;
     let kind = request.changes.first()?.kind;

@@ -1,4 +1,4 @@
-//! What deserves a look beside the decision.
+//! Notes for the operator that do not affect the decision.
 
 use super::cluster::{Cluster, range};
 use super::request::{Kind, Request};
@@ -11,16 +11,16 @@ use crate::text::Thousands;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Remark {
-    /// The word of JSON.
+    /// The identifier used in JSON output.
     pub name: &'static str,
-    /// What there is, in a sentence.
+    /// The message, as one sentence.
     pub words: String,
     /// The record that it is about.
     pub record: Option<RecordRef>,
 }
 
 impl Remark {
-    /// Whether it may change what one does next.
+    /// Whether it may affect the operator's next step.
     pub fn is_vital(&self) -> bool {
         matches!(
             self.name,
@@ -35,7 +35,7 @@ impl Remark {
     }
 }
 
-/// The code of brokers among resources of configs.
+/// The config resource type of brokers.
 const BROKER: i8 = 4;
 
 /// The first metadata.version of Kafka 4: 4.0-IV0.
@@ -161,7 +161,7 @@ pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remar
     all
 }
 
-/// What enabling eligible leader replicas writes beside the feature's record.
+/// Describes the config changes that Kafka makes when eligible leader replicas are enabled.
 // Kafka: ConfigurationControlManager.maybeGenerateElrSafetyRecords.
 fn elr_words(image: &Image) -> String {
     let configs = image.configs();

@@ -1,7 +1,7 @@
 //! The smallest set of actions that makes a refused request pass.
 //!
-//! One action cures one node, whatever blocks it, and each is needed: a property that the tests
-//! hold by doing them on the cluster as the decision sees it.
+//! One action fixes one node, whatever blocks it, and every action is necessary. The tests check this by applying the
+//! actions to a simulated cluster.
 
 use super::cluster::{Cluster, Member, ranges_of};
 use super::decide::{Reading, Refusal, Verdict, Who, decide};
@@ -12,65 +12,64 @@ use crate::kafka::releases::Release;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Something to be done.
+/// One step of a remedy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Run a node on this release or a later one: it then registers again, and is not decommissioned.
+    /// Run a node on this release or later. It registers again, which clears a decommission.
     Run {
-        /// The node.
         who: Who,
-        /// The first release that will do.
+        /// The oldest suitable release.
         release: Release,
     },
-    /// Finish the migration from ZooKeeper, which releases from 4.0 cannot.
+    /// Finish the migration from ZooKeeper, which 4.0 and later cannot do.
     FinishMigration,
-    /// Raise metadata.version with an older release first, because none that has what is asked for starts on the present
-    /// level.
+    /// Raise metadata.version with an older release first, because no release that supports the request starts at the
+    /// current level.
     RaiseFirst {
-        /// The newest release that still does.
+        /// The newest release that starts at the current level.
         release: Release,
-        /// Whether nodes must be upgraded to it before.
+        /// Whether nodes must be upgraded to it first.
         is_newer: bool,
     },
     /// Remove the registration of a broker.
     UnregisterBroker {
-        /// The broker.
+        /// Its `node.id`.
         id: i32,
     },
     /// Remove the registration of a controller: from 4.4-IV2 on.
     UnregisterController {
-        /// The controller.
+        /// Its `node.id`.
         id: i32,
     },
-    /// Decommission a controller: patched Kafka has the command.
+    /// Decommission a controller (patched Kafka only).
     Decommission {
-        /// The controller.
+        /// Its `node.id`.
         id: i32,
     },
     /// Take an id out of `controller.quorum.voters`, on every node.
     LeaveStaticVoters { id: i32 },
-    /// Ask for one change in another way.
+    /// Request a change with a different upgrade type.
     AskAs {
         feature: Arc<str>,
-        /// The way.
+        /// The upgrade type to use instead.
         kind: Kind,
     },
-    /// Ask for another level too, before or in the same request.
+    /// Also request this level, earlier or in the same request.
     AskAlso { feature: Arc<str>, level: i16 },
-    /// Do not ask for this one.
+    /// Drop this feature from the request.
     LeaveOut { feature: Arc<str> },
 }
 
 /// What makes a request pass.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Remedy {
-    /// All of these, in this order. Empty when nothing helps.
+    /// The required actions, in order. Empty if there is no remedy.
     pub actions: Vec<Action>,
-    /// What nothing cures: the feature, and why it stays refused.
+    /// The features that stay refused regardless, with the reason.
     pub stuck: Vec<(Arc<str>, Refusal)>,
 }
 
-/// Finds what makes a request pass for one reader.
+/// Finds the actions that make stock or patched Kafka accept a request.
 pub fn remedy(cluster: &Cluster, request: &Request, reading: Reading) -> Remedy {
     let start = cluster;
     let (mut cluster, mut changes) = (start.clone(), request.changes.clone());
@@ -83,8 +82,8 @@ pub fn remedy(cluster: &Cluster, request: &Request, reading: Reading) -> Remedy 
         action.apply(&mut cluster, &mut changes);
         actions.push(action);
     }
-    // What is asked for comes first, since each change asks its own of the nodes. A feature that is asked
-    // for as well is one change more, and no feature requires one that requires another.
+    // Fix the request first, since it determines what the nodes must support. Each required feature adds one change,
+    // and requirements are never nested.
     const ROUNDS: usize = 8;
     for _ in 0..ROUNDS {
         let verdicts = decide(&cluster, &changes, reading);
@@ -106,7 +105,7 @@ pub fn remedy(cluster: &Cluster, request: &Request, reading: Reading) -> Remedy 
         stuck.extend(verdict.refusals.iter().map(|r| (feature.clone(), r.clone())));
     }
     if changes.is_empty() {
-        // All of it was to be left out.
+        // Every change was dropped.
         for verdict in decide(start, &request.changes, reading) {
             let feature = &verdict.change.feature;
             stuck.extend(verdict.refusals.iter().map(|r| (feature.clone(), r.clone())));
@@ -120,7 +119,7 @@ pub fn remedy(cluster: &Cluster, request: &Request, reading: Reading) -> Remedy 
     Remedy { actions, stuck }
 }
 
-/// What a cluster needs that is too old for 4.x to start on.
+/// The intermediate upgrade for a cluster that is too old for 4.x to start on.
 fn raise_first(cluster: &Cluster, first: Option<Release>) -> Option<Action> {
     let is_old = cluster.metadata_version.is_some_and(|level| level < levels::MINIMUM_4X);
     let (release, level) = levels::releases().filter(|(release, _)| release.major < 4).last()?;
@@ -129,8 +128,7 @@ fn raise_first(cluster: &Cluster, first: Option<Release>) -> Option<Action> {
     (is_old && first > Some(release)).then_some(Action::RaiseFirst { release, is_newer })
 }
 
-/// Takes out what the actions on nodes have made needless: software that is replaced anyway may know
-/// what was to be left out.
+/// Removes request edits that the node actions make unnecessary: upgraded software may support a dropped feature.
 fn spare_needless(actions: &mut Vec<Action>, cluster: &Cluster, changes: &[Change], reading: Reading) {
     let passes = |actions: &[Action]| {
         let (mut cluster, mut changes) = (cluster.clone(), changes.to_vec());
@@ -163,7 +161,7 @@ fn about_request(verdicts: &[Verdict], request: &Request) -> Vec<Action> {
             use Refusal as R;
             matches!(r, R::Negative | R::NotALevel | R::NotAFeature | R::NoWayBack | R::CrossesChange { .. })
         });
-        // A release asks for more than its user may want; metadata.version is what it is about.
+        // A release implies features that the user may not want; only metadata.version is essential.
         let spare = request.changes.len() > 1 && *feature != *METADATA_VERSION;
         let unwanted = has(|r| matches!(r, Refusal::Lowers | Refusal::Raises));
         let turned = match () {
@@ -189,7 +187,7 @@ fn about_request(verdicts: &[Verdict], request: &Request) -> Vec<Action> {
         for refusal in &verdict.refusals {
             if let Refusal::Requires { feature, level, .. } = refusal {
                 let feature: Arc<str> = (*feature).into();
-                // The highest level of those that are wanted.
+                // Keep only the highest required level.
                 actions
                     .retain(|a| !matches!(a, Action::AskAlso { feature: f, level: l } if *f == feature && l <= level));
                 let known = |a: &Action| matches!(a, Action::AskAlso { feature: f, .. } if *f == feature);
@@ -219,7 +217,7 @@ fn about_nodes(cluster: &Cluster, changes: &[Change], verdicts: &[Verdict], read
     let fitting = fitting(cluster, changes);
     let run = |who| fitting.map(|release| Action::Run { who, release });
     let removable = cluster.metadata_version >= Some(levels::CONTROLLERS_UNREGISTER);
-    // All brokers of a cluster that was stopped are fenced, and none of them is gone by that.
+    // In a stopped cluster all brokers are fenced, which does not mean that they are gone.
     let stopped = cluster.brokers.values().all(|broker| broker.fenced);
     let is_gone = |id| !stopped && cluster.brokers.get(&id).is_some_and(|b| b.fenced);
     let nodes = blocked.into_iter().map(|who| match who {
@@ -232,7 +230,7 @@ fn about_nodes(cluster: &Cluster, changes: &[Change], verdicts: &[Verdict], read
     });
     let live = |id: &i32| match &cluster.live_voters {
         Some(ids) => ids.contains(id),
-        // The static voters are the voters.
+        // In a static quorum, every static voter is live.
         None => true,
     };
     let voters = missing.into_iter().map(|(id, decommissioned)| {
@@ -245,8 +243,7 @@ fn about_nodes(cluster: &Cluster, changes: &[Change], verdicts: &[Verdict], read
     nodes.chain(voters).flatten().collect()
 }
 
-/// The first release that supports all that is asked for, and all that is finalized, without which a node
-/// would not start.
+/// The first release that supports all requested levels, and all finalized ones, which a node needs in order to start.
 fn fitting(cluster: &Cluster, changes: &[Change]) -> Option<Release> {
     let finalised = cluster
         .features
@@ -266,7 +263,7 @@ fn fitting(cluster: &Cluster, changes: &[Change]) -> Option<Release> {
 }
 
 impl Remedy {
-    /// What is asked for in the end.
+    /// The requested changes after applying the actions.
     pub fn request(&self, request: &Request) -> Vec<Change> {
         let mut changes = request.changes.clone();
         self.actions.iter().for_each(|action| action.ask(&mut changes));
@@ -275,7 +272,7 @@ impl Remedy {
 }
 
 impl Action {
-    /// The word of JSON.
+    /// The identifier used in JSON output.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Run { .. } => "run-release",
@@ -291,7 +288,7 @@ impl Action {
         }
     }
 
-    /// Does it, to the cluster as the decision sees it.
+    /// Simulates the action on the cluster and the request.
     pub(super) fn apply(&self, cluster: &mut Cluster, changes: &mut Vec<Change>) {
         match self {
             Self::Run { who, release } => {
@@ -345,7 +342,7 @@ impl Action {
         }
     }
 
-    /// Asks in another way, where it is about that.
+    /// Applies the action to `changes`, if it edits the request.
     fn ask(&self, changes: &mut Vec<Change>) {
         match self {
             Self::AskAs { feature, kind } => {

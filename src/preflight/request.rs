@@ -1,4 +1,4 @@
-//! What is asked for: levels of features, and the way they may move.
+//! A feature update request: target levels and upgrade types.
 
 use crate::kafka::features::FEATURES;
 use crate::kafka::levels::{self, Level, METADATA_VERSION};
@@ -8,43 +8,41 @@ use std::fmt;
 use std::sync::Arc;
 
 named! {
-    /// The way a level may move (`FeatureUpdate.UpgradeType`).
+    /// The permitted direction of a change (`FeatureUpdate.UpgradeType`).
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum Kind {
         /// Up only.
         Upgrade = "upgrade",
         /// Down, when no metadata is lost.
         SafeDowngrade = "safe-downgrade",
-        /// Down, whatever is lost. No release does that to metadata.version.
+        /// Down, even if metadata is lost. No release supports this for metadata.version.
         UnsafeDowngrade = "unsafe-downgrade",
     }
 }
 
-/// One feature and the level that it is to have.
+/// A feature and its target level.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
     pub feature: Arc<str>,
-    /// Its new level.
     pub level: i16,
-    /// How it may get there.
     pub kind: Kind,
 }
 
-/// The first release whose `kafka-features.sh` takes a release for all features.
+/// The first release whose `kafka-features.sh` sets all features from a release version.
 pub const RELEASE_VERSION: Release = Release::new(4, 0);
 
-/// All that is asked for at once.
+/// Changes that are requested together.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
-    /// The changes. No feature comes twice.
+    /// At most one per feature.
     pub changes: Vec<Change>,
     /// The release that they represent, when one was named.
     pub release: Option<&'static Level>,
-    /// All levels that the release may represent, when that is open: it is in the making.
+    /// The candidate levels of an upcoming release whose level is not final.
     pub open: &'static [i16],
 }
 
-/// Words that are no request.
+/// The error for an invalid request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NotARequest(String);
 
@@ -57,11 +55,11 @@ impl fmt::Display for NotARequest {
 impl std::error::Error for NotARequest {}
 
 impl Request {
-    /// Reads one release (`4.4`, `4.3.1`) or level of metadata.version (`4.4-IV2`), or any number of
-    /// `FEATURE=LEVEL`. The level of metadata.version may be a number, a name or a release.
+    /// Parses one release (`4.4`, `4.3.1`) or level of metadata.version (`4.4-IV2`), or any number of `FEATURE=LEVEL`.
+    /// The level of metadata.version may be a number, a name or a release.
     ///
     /// # Errors
-    /// When a word is neither, a feature comes twice, or a release is beside other words.
+    /// If an argument is invalid, a feature is repeated, or a release is combined with other arguments.
     // Kafka: FeatureCommand.handleUpgradeOrDowngrade.
     pub fn parse(words: &[String], kind: Kind) -> Result<Self, NotARequest> {
         let plain = words.iter().find(|word| !word.contains('='));
@@ -90,8 +88,8 @@ impl Request {
         Ok(Self { changes, release: None, open: &[] })
     }
 
-    /// What the same release represents in the tools of another: before 4.0 `upgrade --metadata` knows no
-    /// feature but metadata.version.
+    /// The request as the tools of the given release would send it: before 4.0, `upgrade --metadata` sets only
+    /// metadata.version.
     // Kafka: FeatureCommand of 3.9; KIP-1022 brought --release-version.
     pub(super) fn of_tools(&self, tools: Option<Release>) -> Self {
         let mut request = self.clone();
@@ -101,13 +99,13 @@ impl Request {
         request
     }
 
-    /// The release of the tools that ask: whoever asks for a newer release than the cluster runs has it by then.
+    /// The assumed release of the admin tools: the running or the requested one, whichever is newer.
     pub fn tools(&self, running: Option<Release>) -> Option<Release> {
         let asked = self.release.and_then(|level| levels::first_release(level.level));
         running.map(|running| asked.map_or(running, |asked| running.max(asked)))
     }
 
-    /// What `kafka-features.sh` asks for when it is given a release.
+    /// The request that `kafka-features.sh` sends for a release.
     // Kafka: FeatureCommand.handleUpgradeOrDowngrade leaves out level 0 unless it downgrades.
     pub fn release(level: &'static Level, kind: Kind) -> Self {
         let change = |name: &str, level| Change { feature: name.into(), level, kind };
@@ -159,7 +157,7 @@ mod tests {
         Ok(changes.collect::<Vec<_>>().join(" "))
     }
 
-    // MetadataVersion.fromVersionString and Feature.defaultLevel of 4.4.0, run.
+    // Expected values come from running MetadataVersion.fromVersionString and Feature.defaultLevel of 4.4.0.
     #[test]
     fn a_release_stands_for_the_levels_that_kafka_sets() {
         let up = |word| text(&[word], Kind::Upgrade);

@@ -1,4 +1,4 @@
-//! Hand-made clusters, one for each rule of decommissioned controllers, and the property of remedies.
+//! Hand-built clusters for each rule on decommissioned controllers, and a property test for remedies.
 
 use super::cluster::ranges_of;
 use super::*;
@@ -20,7 +20,7 @@ fn decommissioned(id: i32, ranges: Arc<Ranges>) -> Member {
     Member { decommissioned: true, ..member(id, ranges) }
 }
 
-/// What the permissive form writes when the features of this release are known.
+/// The ranges of a release, each extended to 32767.
 fn permissive(release: Release) -> Arc<Ranges> {
     let ranges = ranges_of(release);
     let open = ranges.iter().map(|(name, (min, _))| (name.clone(), (*min, i16::MAX)));
@@ -49,7 +49,7 @@ fn cluster(level: i16) -> Cluster {
     }
 }
 
-/// The same with a controller 9 that is no voter.
+/// Like `cluster`, plus a controller that is not a voter.
 fn with(level: i16, controller: Member) -> Cluster {
     let mut cluster = cluster(level);
     cluster.controllers.insert(controller.id, controller);
@@ -76,7 +76,7 @@ fn blocks(id: i32, range: (i16, i16)) -> Refusal {
 const NONE: [Refusal; 0] = [];
 const MV: &str = "metadata.version";
 
-/// "A blocks when the kept range is too short", and passes when it is not.
+/// A decommissioned controller that keeps its ranges blocks stock Kafka only for levels outside them.
 #[test]
 fn a_mark_beside_kept_ranges_blocks_stock_only_when_they_are_too_short() {
     let a = with(25, decommissioned(9, ranges_of(R40)));
@@ -86,7 +86,7 @@ fn a_mark_beside_kept_ranges_blocks_stock_only_when_they_are_too_short() {
     assert_eq!(refusals(&a, &up(MV, 25), Reading::Stock), NONE);
 }
 
-/// "a bare mark blocks always".
+/// A decommissioned controller without ranges blocks every level above 0 on stock Kafka.
 #[test]
 fn a_bare_mark_blocks_stock_whatever_is_asked() {
     let bare = with(25, decommissioned(9, Arc::default()));
@@ -98,7 +98,7 @@ fn a_bare_mark_blocks_stock_whatever_is_asked() {
     assert_eq!(refusals(&bare, &up("group.version", 0), Reading::Stock), NONE);
 }
 
-/// "G and A+G pass for features known when they were written (one introduced later is absent and blocks)".
+/// Open ranges cover the features known when they were written. A later feature is absent, so it is blocked.
 #[test]
 fn permissive_ranges_pass_for_the_features_that_they_name() {
     let open = permissive(R40);
@@ -117,8 +117,8 @@ fn permissive_ranges_pass_for_the_features_that_they_name() {
     }
 }
 
-/// "a decommissioned id still listed in controller.quorum.voters blocks again, also for A+G, where stock would
-/// pass".
+/// A decommissioned id in controller.quorum.voters blocks patched Kafka, even with open ranges that stock Kafka
+/// accepts.
 #[test]
 fn a_marked_static_voter_blocks_the_reader_with_the_rule() {
     let mut cluster = with(25, decommissioned(9, permissive(R44)));
@@ -133,7 +133,6 @@ fn a_marked_static_voter_blocks_the_reader_with_the_rule() {
     assert_eq!(refusals(&cluster, &asked, Reading::Patched).len(), 1);
 }
 
-/// "each static voter must have a registration that counts".
 #[test]
 fn static_voters_must_be_registered_but_for_the_active_controller() {
     let mut cluster = cluster(25);
@@ -143,12 +142,12 @@ fn static_voters_must_be_registered_but_for_the_active_controller() {
     for reading in [Reading::Stock, Reading::Patched] {
         assert_eq!(refusals(&cluster, &up(MV, 26), reading), std::slice::from_ref(&missing));
     }
-    // Nobody is let off when nobody is known to lead.
+    // If the leader is unknown, no voter is exempt.
     cluster.local.leader = None;
     assert_eq!(refusals(&cluster, &up(MV, 26), Reading::Stock).len(), 2);
 }
 
-/// The registration of the active controller is not asked, decommissioned or not: its software is.
+/// The active controller is checked by its software, not its registration, even if it is decommissioned.
 #[test]
 fn the_active_controller_answers_by_its_software() {
     let mut cluster = cluster(25);
@@ -159,7 +158,7 @@ fn the_active_controller_answers_by_its_software() {
     assert_eq!(refusals(&cluster, &up(MV, 26), Reading::Patched), [own]);
 }
 
-/// It is the level before the change that decides whether controllers are asked.
+/// The level before the change determines whether controllers are checked.
 #[test]
 fn controllers_do_not_count_below_their_registrations() {
     let stale = with(14, member(9, ranges_of(R37)));
@@ -168,7 +167,7 @@ fn controllers_do_not_count_below_their_registrations() {
     assert_eq!(refusals(&counted, &up(MV, 33), Reading::Stock), [blocks(9, (1, 19))]);
 }
 
-/// Stale brokers count, fenced or not, for both readers.
+/// Stale brokers count, fenced or not, on both stock and patched Kafka.
 #[test]
 fn every_registered_broker_counts() {
     let mut cluster = cluster(14);
@@ -180,7 +179,7 @@ fn every_registered_broker_counts() {
     }
 }
 
-// Run with the real class: 29 to 23 is accepted, 30 to 29 refused, also when unsafe.
+// Checked against the real class: 29 to 23 is accepted; 30 to 29 is refused, even as an unsafe downgrade.
 #[test]
 fn metadata_goes_down_only_where_no_record_changed() {
     let stock = |from, to, kind| refusals(&cluster(from), &ask(MV, to, kind), Reading::Stock);
@@ -207,9 +206,9 @@ fn other_features_have_levels_and_needs() {
     let needs = Refusal::Requires { feature: MV, level: 23, has: 22 };
     assert_eq!(stock(&at(22), &elr), [needs]);
     assert_eq!(stock(&at(23), &elr), NONE);
-    // What is asked for at once counts.
+    // A change in the same request satisfies the dependency.
     assert_eq!(stock(&at(22), &[elr, up(MV, 25)].concat()), NONE);
-    // Only a new feature looks at others: lowering what it rests on is not looked at.
+    // Dependencies are checked only for the feature being set, not when a dependency is lowered.
     assert_eq!(stock(&at(30), &up("no.such", 0)), [Refusal::NotAFeature]);
     assert_eq!(stock(&at(30), &up("group.version", -1)), [Refusal::Negative]);
     let beyond = stock(&at(30), &up("group.version", 2));
@@ -240,8 +239,8 @@ fn remedy_of(cluster: &Cluster, changes: Vec<Change>, reading: Reading) -> Remed
     remedy(cluster, &request, reading)
 }
 
-/// "Below 33 a patched decommission-controller; from 33 unregister-controller; first take the id out of
-/// controller.quorum.voters. Brokers: unregister."
+/// Controllers: decommission-controller (patched Kafka) below level 33, unregister-controller from 33 on; remove the id
+/// from controller.quorum.voters first. Brokers: unregister.
 #[test]
 fn remedies_are_those_of_the_level() {
     let stale = |level| with(level, member(9, ranges_of(R43)));
@@ -254,7 +253,7 @@ fn remedies_are_those_of_the_level() {
     for reading in [Reading::Stock, Reading::Patched] {
         assert_eq!(actions(&stale(33), reading), [Action::UnregisterController { id: 9 }]);
     }
-    // A voter is not taken away.
+    // A voter is never removed.
     let mut voter = stale(33);
     voter.live_voters = Some(vec![1, 2, 3, 9]);
     assert_eq!(actions(&voter, Reading::Patched), [run(ninth)]);
@@ -284,13 +283,13 @@ fn nothing_helps_where_nothing_can() {
     }
 }
 
-/// A release asks for features that its user may not need.
+/// A release implies features that the user may not need.
 #[test]
 fn what_a_release_asks_beside_its_level_may_be_left_out() {
     let mut cluster = cluster(24);
     cluster.features.insert("group.version".into(), 1);
     let request = Request::parse(&["4.0-IV1".to_owned()], Kind::SafeDowngrade).unwrap();
-    // transaction.version 0 is a downgrade to what it is, group.version 1 too; nothing is above.
+    // transaction.version 0 and group.version 1 are the current levels, so nothing is raised.
     assert!(refusals(&cluster, &request.changes, Reading::Stock).is_empty());
     cluster.features.clear();
     let found = remedy(&cluster, &request, Reading::Stock);
@@ -298,7 +297,7 @@ fn what_a_release_asks_beside_its_level_may_be_left_out() {
     assert_eq!(found.actions, [left_out]);
 }
 
-/// Numbers that look random (SplitMix64).
+/// A pseudorandom number generator (SplitMix64).
 struct Numbers(u64);
 
 impl Numbers {
@@ -372,7 +371,7 @@ impl Numbers {
     }
 }
 
-/// All actions make it pass; all but one do not.
+/// The request passes with all actions, and fails if any one is omitted.
 #[test]
 fn every_action_of_a_remedy_is_needed_and_together_they_do() {
     let mut numbers = Numbers(7);

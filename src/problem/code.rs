@@ -1,10 +1,10 @@
-//! The codes of problems, each with its severity and what it represents.
+//! Problem codes, each with its severity and meaning.
 
 use super::Severity;
 use serde::Serialize;
 use std::fmt;
 
-/// The code of an audit rule. It is written where the rule is, so that a rule is whole in its own file.
+/// The code of an audit rule. It is defined next to the rule, so that each rule's file is self-contained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RuleCode {
     /// The text form: lower case, words joined by hyphens.
@@ -20,13 +20,12 @@ macro_rules! codes {
         #[non_exhaustive]
         pub enum Code {
             $($(#[doc = $doc])+ $name,)*
-            /// What a rule of an audit found.
+            /// A problem found by an audit rule.
             Rule(RuleCode),
         }
 
         impl Code {
-            /// Every code that reading gives, in the order of the layers that report them. Those of
-            /// rules are with the rules.
+            /// All codes except those of audit rules, ordered by the layer that reports them.
             pub const ALL: &'static [Self] = &[$(Self::$name,)*];
 
             /// The text form: lower case, words joined by hyphens.
@@ -34,13 +33,12 @@ macro_rules! codes {
                 match self { $(Self::$name => $text,)* Self::Rule(rule) => rule.id }
             }
 
-            /// The severity that problems of this code have unless the finder knows better.
+            /// The default severity, which individual problems can override.
             pub fn severity(self) -> Severity {
                 match self { $(Self::$name => Severity::$severity,)* Self::Rule(rule) => rule.severity }
             }
 
-            /// What a code of reading represents, in a sentence; nothing for that of a rule, which shows
-            /// it itself.
+            /// A one-sentence description. Empty for audit rules, which provide their own.
             pub fn meaning(self) -> &'static str {
                 match self { $(Self::$name => concat!($($doc),+).trim_ascii(),)* Self::Rule(_) => "" }
             }
@@ -231,7 +229,7 @@ codes! {
 }
 
 impl Code {
-    /// Whether it says that a record was not understood.
+    /// Whether the code means that a record could not be decoded.
     pub fn is_unread_record(self) -> bool {
         matches!(
             self,
@@ -244,8 +242,8 @@ impl Code {
         )
     }
 
-    /// Whether it says that bytes or records are damaged, lost or not understood, rather than that a
-    /// state which reads well breaks a rule or deserves a look. Exit status 1 and `--strict` go by it.
+    /// Whether the code means that bytes or records are damaged, lost or not understood, as opposed to a problem in a
+    /// readable state. Exit status 1 and `--strict` depend on this.
     pub fn is_damage(self) -> bool {
         !matches!(
             self,

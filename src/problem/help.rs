@@ -1,14 +1,14 @@
-//! What `explain` says of the problems that reading finds.
+//! The `explain` texts for problems found while reading.
 
 use super::Code;
 
-/// What a problem comes from, how Kafka behaves then, and what to do. All are whole sentences.
+/// A problem's cause, how Kafka reacts, and what to do, all in complete sentences.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Help {
     pub means: &'static str,
     pub kafka: &'static str,
     pub advice: &'static str,
-    /// What helps besides where there are other controllers; empty for nothing.
+    /// Additional advice for when there are other controllers. May be empty.
     pub others: &'static str,
 }
 
@@ -21,7 +21,7 @@ impl Help {
         Self { others, ..self }
     }
 
-    /// All that may help.
+    /// `advice` and `others` combined.
     pub fn all_advice(&self) -> String {
         [self.advice, self.others].join(" ").trim_end().to_owned()
     }
@@ -56,7 +56,7 @@ const SAVE_FIRST: &str = "Copy the directory before the broker starts, if its da
 const REFUSES: &str = "Kafka refuses to start.";
 
 impl Code {
-    /// What there is to say beside its title; nothing for that of a rule, which shows it itself.
+    /// The detailed explanation; `None` for audit rules, which provide their own.
     pub fn help(self) -> Option<Help> {
         Some(match self {
             Self::CrcMismatch => help(DAMAGED, CUTS, SAVE).others(COPY),

@@ -1,20 +1,20 @@
-//! Many problems, within bounds.
+//! A list of problems with bounded memory use.
 
 use super::{Code, Problem, Severity};
 use serde::Serialize;
 use std::collections::HashMap;
 use std::path::Path;
 
-/// Problems by their file, those of none under `None`.
+/// Problems grouped by file. Those without a file are under `None`.
 pub type ByFile<'a> = HashMap<Option<&'a Path>, Vec<&'a Problem>>;
 
-/// Problems in the order they were met. Of each code at most [`Problems::KEPT`] are kept whole, and fewer
-/// when all together are large; the rest is counted.
+/// Problems in the order found. At most [`Problems::KEPT`] per code and severity are stored, or fewer if they use too
+/// much memory. The rest are only counted.
 #[derive(Clone, Debug, Default)]
 pub struct Problems {
     kept: Vec<Problem>,
     counts: std::collections::BTreeMap<(Code, Severity), u64>,
-    /// Bytes that the kept ones take.
+    /// The size of the stored problems.
     bytes: usize,
 }
 
@@ -28,17 +28,15 @@ pub struct Count {
 }
 
 impl Problems {
-    /// How many problems of one code and severity are kept whole, so that hostile input cannot fill
-    /// the memory.
+    /// How many problems of one code and severity are stored, so that hostile input cannot fill the memory.
     pub const KEPT: u64 = 1000;
-    /// What all that are kept may take: 4 MiB.
+    /// The memory budget for stored problems: 4 MiB.
     const BYTES: usize = 4 << 20;
-    /// How many of one code and severity are kept beyond that, so that none goes unseen among many others.
+    /// This many problems per code and severity are stored even over budget, so that no code is crowded out.
     const SPARED: u64 = 10;
-    /// The greatest that is kept beyond that.
+    /// The maximum size in bytes of a problem stored over budget.
     const SMALL: usize = 2 << 10;
 
-    /// Records a problem.
     pub fn push(&mut self, problem: Problem) {
         let count = self.counts.entry((problem.code, problem.severity)).or_default();
         *count = count.saturating_add(1);
@@ -51,7 +49,7 @@ impl Problems {
         }
     }
 
-    /// Records all of another list, with its counts.
+    /// Adds another list's problems and counts.
     pub fn extend(&mut self, other: Self) {
         let mut uncounted = other.counts;
         for problem in other.kept {
@@ -68,9 +66,9 @@ impl Problems {
         }
     }
 
-    /// Those that another reading of the same files did not give.
+    /// Returns the problems that are not in `known`, the result of another pass over the same files.
     pub fn beyond(mut self, known: &Self) -> Self {
-        // Of those that nobody kept, only their number can be compared with the other.
+        // Problems that were not stored can only be compared by count.
         for (key, count) in &mut self.counts {
             *count = count.saturating_sub(known.not_kept(*key));
         }
@@ -78,20 +76,19 @@ impl Problems {
         self
     }
 
-    /// How many of a code and severity are counted only.
+    /// How many problems of a code and severity were counted but not stored.
     fn not_kept(&self, key: (Code, Severity)) -> u64 {
         let kept = self.kept.iter().filter(|f| (f.code, f.severity) == key);
         let count = self.counts.get(&key).copied().unwrap_or_default();
         count.saturating_sub(kept.count() as u64)
     }
 
-    /// The problems kept whole.
+    /// The stored problems.
     pub fn kept(&self) -> &[Problem] {
         &self.kept
     }
 
-    /// The problems kept whole by the file that they are in: whoever reports one file after the other would
-    /// else look through all of them for each.
+    /// Groups the stored problems by file, so that per-file reports need not scan the whole list each time.
     pub fn by_file(&self) -> ByFile<'_> {
         let mut by_file = ByFile::new();
         for found in &self.kept {
@@ -101,7 +98,7 @@ impl Problems {
         by_file
     }
 
-    /// Changes those kept whole, one by one; counts follow when a severity changes.
+    /// Edits each stored problem, and updates the counts if its code or severity changes.
     pub fn edit(&mut self, mut change: impl FnMut(&mut Problem)) {
         for problem in &mut self.kept {
             let before = (problem.code, problem.severity);
@@ -118,7 +115,7 @@ impl Problems {
         self.counts.retain(|_, count| *count > 0);
     }
 
-    /// Makes remarks of all of some codes, kept or not.
+    /// Lowers all problems with these codes to info, whether stored or only counted.
     pub fn make_remarks(&mut self, codes: &[Code]) {
         for problem in self.kept.iter_mut().filter(|problem| codes.contains(&problem.code)) {
             problem.severity = Severity::Info;
@@ -132,7 +129,7 @@ impl Problems {
         self.counts = counts;
     }
 
-    /// Drops those kept whole that are not wanted.
+    /// Drops the stored problems that `wanted` rejects.
     pub fn retain(&mut self, mut wanted: impl FnMut(&Problem) -> bool) {
         self.kept.retain(|problem| {
             let keep = wanted(problem);
@@ -144,7 +141,7 @@ impl Problems {
         self.counts.retain(|_, count| *count > 0);
     }
 
-    /// Drops all of the codes that are not wanted, kept or not.
+    /// Drops all problems whose code `wanted` rejects, whether stored or only counted.
     pub fn retain_codes(&mut self, mut wanted: impl FnMut(Code) -> bool) {
         self.kept.retain(|problem| wanted(problem.code));
         self.counts.retain(|(code, _), _| wanted(*code));
@@ -155,7 +152,7 @@ impl Problems {
         self.counts.iter().map(|(&(code, severity), &count)| (code, severity, count))
     }
 
-    /// The same for JSON.
+    /// Like `counts`, for JSON output.
     pub fn all_counts(&self) -> Vec<Count> {
         self.counts().map(|(code, severity, count)| Count { code, severity, count }).collect()
     }
@@ -165,13 +162,11 @@ impl Problems {
         self.counts().filter(|c| c.1 == severity).map(|c| c.2).fold(0, u64::saturating_add)
     }
 
-    /// Whether bytes or records are damaged or lost, rather than that a state which reads well breaks a
-    /// rule.
+    /// Whether there is an error about damaged or lost data, as opposed to a readable state that breaks a rule.
     pub fn is_damaged(&self) -> bool {
         self.counts.keys().any(|(code, severity)| *severity == Severity::Error && code.is_damage())
     }
 
-    /// Whether there is none.
     pub fn is_empty(&self) -> bool {
         self.counts.is_empty()
     }
@@ -210,7 +205,7 @@ mod tests {
         for _ in 0..50 {
             all.push(problem(Code::BadUtf8, 300));
         }
-        // All have room that still fit beside the large ones; ten have it in any case.
+        // Small problems are stored while the budget lasts, and ten are stored regardless.
         let small = all.kept().len() - large;
         assert!((10..50).contains(&small), "{small} of another code");
         let counts: Vec<_> = all.counts().map(|c| c.2).collect();

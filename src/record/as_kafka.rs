@@ -1,8 +1,8 @@
-//! Metadata records as kafka-dump-log 4.4.0 reads them, and its words for those it cannot read.
+//! Decodes metadata records as kafka-dump-log 4.4.0 does, with the same error messages.
 //!
-//! Kafka is laxer than [`decode`](super::dynamic::decode) in some places: it reads a version above the
-//! highest known by the rules of the highest, skips the size of known tagged fields, and takes
-//! negative numbers for null or small. For the one output that must be Kafka's, so does this.
+//! Kafka is more lenient than [`decode`](super::dynamic::decode): it reads an unknown higher version with the newest
+//! layout, ignores the size of known tagged fields, and treats negative numbers as null or small. This module does the
+//! same, for the one output that must match Kafka's.
 
 use super::dynamic::{Decoded, Rules, decode_body};
 use super::frame::{Frame, FramePart};
@@ -13,24 +13,20 @@ use std::fmt;
 /// Why Kafka does not read a record. Its text is the message after `Error at 7, skipping. `.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KafkaRefusal {
-    /// A number of the frame cannot be read.
+    /// A numeric frame field cannot be read.
     Unreadable(FramePart),
-    /// A number of the frame is above 32767.
+    /// A numeric frame field is above 32767.
     TooLarge(FramePart),
     /// Frame version 0.
     Preview,
-    /// A frame version that nobody knows.
+    /// An unknown frame version.
     FrameVersion(i16),
     /// No record of Kafka 4.4.0 has this apiKey.
     UnknownType(i16),
     /// The body of a record of this apiKey cannot be read.
     Body(i16),
     /// Bytes are left after a record of this apiKey.
-    Leftover {
-        bytes: usize,
-        /// The apiKey.
-        api_key: i16,
-    },
+    Leftover { bytes: usize, api_key: i16 },
 }
 
 impl fmt::Display for KafkaRefusal {
@@ -92,7 +88,7 @@ pub fn decode_as_kafka<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<Deco
     }
 }
 
-/// A number of the frame, cut to 16 bits once it is not above 32767 as a signed one.
+/// Reads a frame field, checks as a signed int that it is at most 32767, and truncates it to 16 bits.
 fn number(cursor: &mut Cursor<'_>, part: FramePart) -> Result<i16, KafkaRefusal> {
     let n = cursor.uvarint().map_err(|_| KafkaRefusal::Unreadable(part))? as i32;
     if n > i32::from(i16::MAX) {
@@ -165,7 +161,7 @@ mod tests {
         let tagged = |size| [&change[..change.len() - 1], &[1, 1, size, 0, 0, 0, 7]].concat();
         assert!(payload(&tagged(5)).ends_with(r#""leader":7}}"#));
         assert!(payload(&tagged(3)).ends_with(r#""leader":7}}"#));
-        // a new version whose nested structs nobody knows: only when there are some
+        // an unknown version fails only if the record contains nested structs
         let controller = [&[1, 27, 1, 0, 0, 0, 1][..], &[0; 16], &[0]].concat();
         let empty = [&controller[..], &[1, 1, 0]].concat();
         assert!(payload(&empty).ends_with(r#""endPoints":[],"features":[]}}"#));

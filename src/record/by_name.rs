@@ -1,5 +1,4 @@
-//! Records of layouts that the typed readers do not have, written again in ones that they have, each
-//! field by its name.
+//! Re-encodes records into layouts that the typed readers support, matching fields by name.
 
 use super::dynamic::{Decoded, Rules, Struct, Undecoded, Value, decode_body};
 use super::encode::{EncodeFault, encode, put_frame};
@@ -8,9 +7,9 @@ use super::owned::{Fields, Owned};
 use super::value::Field;
 use crate::schema::{self, Schemas, Type};
 
-/// Writes a record in the newest built-in layout of its type, each field by its name. What that layout
-/// has and the record does not is as if absent; what the record has beyond it is left out, unknown tags
-/// too. Nothing when the built-in schemas do not have the type, or have another record by its number.
+/// Encodes a record in the newest built-in layout of its type, matching fields by name. Missing fields get their
+/// defaults; extra fields and unknown tags are dropped. Returns `None` if the built-in schemas lack the apiKey or use
+/// it for a different record.
 ///
 /// # Errors
 /// When a field has another type, or a value that does not fit.
@@ -26,10 +25,10 @@ pub fn as_built_in(schemas: &Schemas, record: &Decoded<'_>) -> Result<Option<Vec
     Ok(Some(out))
 }
 
-/// Reads a record of a version above the highest known by the layout of that one.
+/// Decodes a record of an unknown higher version with the newest known layout.
 ///
 /// # Errors
-/// When the body does not read, or the layout leaves bytes over.
+/// When the body cannot be decoded or has trailing bytes.
 pub fn by_newest<'a>(schemas: &'a Schemas, frame: Frame<'a>, value: &'a [u8]) -> Result<Decoded<'a>, Undecoded<'a>> {
     let newest = schemas
         .newest(frame.api_key)
@@ -40,7 +39,7 @@ pub fn by_newest<'a>(schemas: &'a Schemas, frame: Frame<'a>, value: &'a [u8]) ->
     if decoded.leftover.is_empty() { Ok(decoded) } else { Err(Undecoded::UnknownVersion(frame)) }
 }
 
-/// What a record says of the fields of a layout, also by the defaults of its own schema.
+/// Collects the source's values for the target's fields, including the source schema's defaults.
 fn fields_of(target: &schema::Struct, version: i16, source: &Struct<'_>) -> Fields {
     let mut fields = Fields::default();
     for view in source.fields() {

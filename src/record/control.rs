@@ -29,22 +29,22 @@ pub enum ControlRecord<'a> {
     KRaftVersion(KRaftVersionRecord<'a>),
     /// The whole set of voters.
     Voters(VotersRecord<'a>),
-    /// A type that nobody knows.
+    /// An unknown type.
     Unknown {
         /// The type in the key.
         type_id: i16,
     },
 }
 
-/// A control record and what is around it.
+/// A control record with its type, schema version and trailing bytes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ControlReading<'a> {
     /// The type in the key.
     pub type_id: i16,
-    /// The schema version that the value was read by.
+    /// The schema version used for decoding.
     pub schema_version: i16,
     pub record: ControlRecord<'a>,
-    /// The bytes after it. Kafka ignores them.
+    /// Trailing bytes, which Kafka ignores.
     pub leftover: &'a [u8],
 }
 
@@ -55,11 +55,11 @@ pub enum ControlFault {
     ShortKey(usize),
     /// The key's version is negative.
     KeyVersion(i16),
-    /// The value is not what its type says.
+    /// The value is malformed for its type.
     Value {
         /// The type in the key.
         type_id: i16,
-        /// What is wrong, counted from the start of the value.
+        /// The error, with a position relative to the start of the value.
         fault: Malformed,
     },
 }
@@ -78,7 +78,7 @@ impl fmt::Display for ControlFault {
 
 impl std::error::Error for ControlFault {}
 
-/// Reads a control record from its key and value. Null is given as empty.
+/// Reads a control record from its key and value. Pass an empty slice for null.
 ///
 /// # Errors
 /// When the key or the value cannot be read.
@@ -103,16 +103,14 @@ pub fn control_type(key: &[u8]) -> Result<i16, ControlFault> {
     Ok(type_id)
 }
 
-/// The schema version that reads the value of a control record: 0, but 1 for a leader change that says
-/// so.
+/// The schema version for decoding a control record: 0, or 1 for a leader change that declares version 1.
 // Kafka: ControlRecordUtils reads every type by schema version 0, and no release writes a leader
 // change of version 1.
 pub fn control_schema_version(type_id: i16, value: &[u8]) -> i16 {
     i16::from(type_id == LeaderChangeMessage::TYPE && value.starts_with(&[0, 1]))
 }
 
-/// Reads as [`read_control`] does, keeps what is left after the record, and shows where each field
-/// is in the value.
+/// Like [`read_control`], but also returns trailing bytes and reports each field's position to `spans`.
 ///
 /// # Errors
 /// When the key or the value cannot be read.
@@ -162,7 +160,7 @@ fn body<'a, S: Spans>(type_id: i16, version: i16, cursor: &mut Cursor<'a>, spans
 mod tests {
     use super::*;
 
-    // The vector of format.md 3.
+    // The test vector from format.md section 3.
     #[test]
     fn a_leader_change() {
         let key = [0, 0, 0, 2];

@@ -1,7 +1,7 @@
-//! Records read by schema: any record of any set of schemas, field by field.
+//! Schema-driven decoding of any record, field by field.
 //!
-//! Reading a record walks it once, to check it and to find its end. Its values are then read where they
-//! are each time they are asked for, so that memory never depends on what counts the input names.
+//! Decoding walks the record once to validate it and find its end. Values are then read in place on each access, so
+//! memory use never depends on counts in the input.
 
 mod reader;
 
@@ -23,9 +23,8 @@ pub struct Decoded<'a> {
     /// The frame it came in.
     pub frame: Frame<'a>,
     pub schema: &'a Record,
-    /// Its fields.
     pub data: Struct<'a>,
-    /// The bytes after it. Kafka refuses a record that has some.
+    /// Trailing bytes. Kafka rejects a record that has any.
     pub leftover: &'a [u8],
 }
 
@@ -38,7 +37,7 @@ pub enum Undecoded<'a> {
     UnknownType(Frame<'a>),
     /// The record is known, but not at a version this high.
     UnknownVersion(Frame<'a>),
-    /// The body is not what its type and version say. Positions count from the start of the value.
+    /// The body is malformed for its type and version. Positions are relative to the start of the value.
     Body(Frame<'a>, Malformed),
 }
 
@@ -46,16 +45,15 @@ pub enum Undecoded<'a> {
 #[derive(Clone, Copy, Debug)]
 pub struct DecodedControl<'a> {
     pub schema: &'a Record,
-    /// Its fields.
     pub data: Struct<'a>,
-    /// The bytes after it. Kafka ignores them.
+    /// Trailing bytes, which Kafka ignores.
     pub leftover: &'a [u8],
 }
 
 /// Reads the value of a metadata record by schema. A null value is read as an empty one.
 ///
 /// # Errors
-/// [`Undecoded`] says how far reading came.
+/// [`Undecoded`] says at which stage decoding failed.
 pub fn decode<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<Decoded<'a>, Undecoded<'a>> {
     let frame = Frame::parse(value).map_err(Undecoded::Frame)?;
     let Some(schema) = schemas.metadata_at(frame.api_key, frame.version) else {
@@ -80,7 +78,7 @@ pub(super) fn decode_body<'a>(
     Ok(Decoded { frame, schema, data, leftover: cursor.rest() })
 }
 
-/// Reads a control record by schema; nothing for a type that has none.
+/// Reads a control record by schema; `None` for a type that has none.
 ///
 /// # Errors
 /// When the key or the value cannot be read.
@@ -106,20 +104,15 @@ pub fn decode_control<'a>(
 pub enum Value<'a> {
     /// Null, also an absent nested struct.
     Null,
-    /// A boolean.
     Bool(bool),
     /// A signed integer of any width.
     Int(i64),
     /// An unsigned 16-bit integer.
     Uint16(u16),
-    /// A double.
     Float(f64),
-    /// An id.
     Uuid(Uuid),
-    /// A string.
     Text(Text<'a>),
     Bytes(&'a [u8]),
-    /// A list.
     Array(List<'a>),
     /// A nested struct.
     Struct(Struct<'a>),
@@ -130,15 +123,14 @@ pub enum Value<'a> {
 pub struct FieldView<'a> {
     /// Its index in the schema's fields.
     pub index: usize,
-    /// Its schema.
     pub field: &'a schema::Field,
     /// Its value and whether the record holds it.
     pub value: Field<Value<'a>>,
-    /// Its bytes in the value of the record, when the record holds it.
+    /// The field's byte range in the record value, if present.
     pub span: Option<Range<usize>>,
 }
 
-/// A record or nested struct, read where it is.
+/// A record or nested struct, read in place.
 #[derive(Clone, Copy, Debug)]
 pub struct Struct<'a> {
     layout: &'a schema::Struct,
@@ -149,7 +141,7 @@ pub struct Struct<'a> {
     end: usize,
 }
 
-/// Where the values of tagged fields begin, by tag; 0 for one that is not there.
+/// The start position of each tagged field's value, indexed by tag; 0 if absent.
 #[derive(Clone, Copy, Debug, Default)]
 struct Tags([usize; 32]);
 
@@ -159,7 +151,7 @@ impl Tags {
     }
 }
 
-/// A list, read where it is.
+/// A list, read in place.
 #[derive(Clone, Copy, Debug)]
 pub struct List<'a> {
     item: &'a Type,
@@ -175,22 +167,21 @@ impl<'a> Struct<'a> {
         &self.layout.name
     }
 
-    /// Its schema.
     pub fn layout(&self) -> &'a schema::Struct {
         self.layout
     }
 
-    /// The version that it was read by.
+    /// The schema version used for decoding.
     pub fn version(&self) -> i16 {
         self.reader.version
     }
 
-    /// Its bytes in the value of the record.
+    /// The byte range in the record value.
     pub fn span(&self) -> Range<usize> {
         self.start..self.end
     }
 
-    /// Where its tags begin in the value of the record: their count.
+    /// The position of the tagged field count in the record value.
     pub(super) fn tags_at(&self) -> usize {
         self.tags_at
     }
@@ -233,7 +224,7 @@ impl<'a> Struct<'a> {
         self.fields().find(|f| f.field.name == name)
     }
 
-    /// Where the tagged fields are that the record holds. Of one that is there several times the last counts.
+    /// Locates the known tagged fields. If a tag is repeated, the last one wins.
     fn tags(&self) -> Tags {
         let mut tags = Tags::default();
         if self.has_tags() {
@@ -248,7 +239,7 @@ impl<'a> Struct<'a> {
         tags
     }
 
-    /// How many tagged fields there are that the schema does not know, those of nested structs counted.
+    /// Counts unknown tagged fields, including those in nested structs.
     pub fn count_unknown_tags(&self) -> u32 {
         let mut count = 0u32;
         self.unknown_tags(&mut |_, _| count = count.saturating_add(1));
@@ -270,8 +261,7 @@ impl<'a> Struct<'a> {
         count
     }
 
-    /// Reports each tagged field that the schema does not know: its tag and where its bytes are in the
-    /// value of the record.
+    /// Calls `visit` with the tag and byte range (in the record value) of each unknown tagged field.
     pub fn unknown_tags(&self, visit: &mut dyn FnMut(u32, Range<usize>)) {
         self.walk_tags(&mut |tag| {
             if !tag.is_known {
@@ -292,7 +282,7 @@ impl<'a> Struct<'a> {
     }
 }
 
-/// What a field means when it is absent.
+/// The value of an absent field.
 pub fn default<'a>(field: &'a schema::Field) -> Value<'a> {
     match (&field.default, &field.kind) {
         (Default::Null, _) | (_, Type::Struct(_)) => Value::Null,
@@ -323,7 +313,7 @@ impl FieldView<'_> {
     }
 }
 
-/// Whether a value is what a field means when it is absent.
+/// Whether a value equals the field's default.
 fn is_default(field: &schema::Field, value: Value<'_>) -> bool {
     match (value, default(field)) {
         (Value::Null, Value::Null) => true,
@@ -340,17 +330,15 @@ fn is_default(field: &schema::Field, value: Value<'_>) -> bool {
 }
 
 impl<'a> List<'a> {
-    /// How many items it holds.
     pub fn len(&self) -> usize {
         self.len as usize
     }
 
-    /// Whether it holds none.
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
 
-    /// The items in order, with their bytes in the value of the record.
+    /// The items in order, with their byte ranges in the record value.
     pub fn iter(&self) -> impl Iterator<Item = (Value<'a>, Range<usize>)> + use<'a> {
         let this = *self;
         let mut cursor = Cursor::at(self.value, self.start);

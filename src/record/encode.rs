@@ -1,5 +1,5 @@
-//! Writes records by schema, as Kafka writes them: tagged fields that equal their default are left
-//! out, tags rise. Bytes that a schema does not foresee can be added, to make damaged records.
+//! Encodes records as Kafka does: tags are in ascending order, and tagged fields with default values are omitted.
+//! Arbitrary bytes can be added to create damaged records.
 
 use super::owned::{Fields, Owned};
 use super::value::MAX_STRING;
@@ -13,7 +13,6 @@ use std::fmt;
 pub struct EncodeFault {
     /// The record and field, such as `TopicRecord.Name`.
     pub path: String,
-    /// What is wrong with it.
     pub what: EncodeFaultKind,
 }
 
@@ -27,13 +26,13 @@ pub enum EncodeFaultKind {
     UnknownVersion(i16),
     /// The schema has no such field.
     UnknownField,
-    /// The field is set to something else than its default, and the version does not have it.
+    /// The field has a non-default value but does not exist in this version.
     NotInVersion(i16),
-    /// The value has another type than the field.
+    /// The value's type does not match the field.
     WrongType,
     /// The value is beyond the range of the field's type.
     OutOfRange,
-    /// Null where none may be.
+    /// Null in a non-nullable field.
     Null,
     /// A string above 32767 bytes, or a list or bytes above 2^31 - 2.
     TooLong,
@@ -92,7 +91,7 @@ impl RecordBuilder {
         self
     }
 
-    /// Adds a tagged field as raw bytes, whatever the schema says of its tag.
+    /// Adds a tagged field as raw bytes, without checking the schema.
     pub fn tag(mut self, tag: u32, bytes: impl Into<Vec<u8>>) -> Self {
         self.fields = self.fields.tag(tag, bytes);
         self
@@ -109,7 +108,7 @@ impl RecordBuilder {
         &self.fields
     }
 
-    /// The value of the record: a metadata record with its frame, a control record as it is.
+    /// Encodes the record value. Metadata records get a frame; control records do not.
     ///
     /// # Errors
     /// When no such record, version or field exists, or a value does not fit its field.
@@ -124,7 +123,7 @@ impl RecordBuilder {
         Ok(out)
     }
 
-    /// The key of the record: none for a metadata record.
+    /// Encodes the record key; `None` for a metadata record.
     ///
     /// # Errors
     /// When no such record exists.
@@ -146,7 +145,7 @@ pub fn control_key(type_id: i16) -> [u8; 4] {
     [0, 0, high, low]
 }
 
-/// Appends the frame of a metadata record. Numbers below 0 are written as no reader takes them.
+/// Appends the frame of a metadata record. Negative numbers produce an invalid frame.
 pub fn put_frame(out: &mut Vec<u8>, api_key: i16, version: i16) {
     put_uvarint(out, 1);
     put_uvarint(out, i32::from(api_key) as u32);
@@ -206,7 +205,7 @@ fn put_struct(out: &mut Vec<u8>, layout: &Struct, version: i16, fields: &Fields,
     Ok(())
 }
 
-/// What a field means when it is not set.
+/// The value of an absent field.
 fn default(field: &Field) -> Owned {
     match (&field.default, &field.kind) {
         (Default::Null, _) => Owned::Null,
@@ -231,7 +230,7 @@ fn put_field(out: &mut Vec<u8>, field: &Field, version: i16, value: &Owned, path
         if !field.nullable.contains(version) {
             return Err(fault(path, EncodeFaultKind::Null));
         }
-        // A struct that may be null has a byte before it.
+        // A nullable struct is preceded by a presence byte.
         let is_struct = matches!(field.kind, Type::Struct(_));
         out.push(if is_struct { 0xff } else { 0 });
         return Ok(());
@@ -335,7 +334,7 @@ mod tests {
         }
     }
 
-    // The vector of format.md 3.
+    // The test vector from format.md section 3.
     #[test]
     fn control_records_have_a_key_and_no_frame() {
         let voters = [fields().set("VoterId", 1)];

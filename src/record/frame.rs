@@ -9,7 +9,7 @@ use std::fmt;
 pub struct Frame<'a> {
     /// Always 1.
     pub frame_version: u32,
-    /// Which record it is.
+    /// The record type.
     pub api_key: i16,
     /// The version of the record's layout.
     pub version: i16,
@@ -24,20 +24,19 @@ pub struct Frame<'a> {
 pub enum FrameFault {
     /// Frame version 0: the preview format of Kafka 2.8.
     Preview,
-    /// A frame version that nobody knows.
+    /// An unknown frame version.
     Version(u32),
     /// A number above 32767.
     OutOfRange(FramePart, u32),
-    /// A number cannot be read. An empty value is one, at its first number.
+    /// A field cannot be read. An empty value fails this way at the first field.
     Malformed(FramePart, Malformed),
 }
 
 named! {
-    /// A number of the frame.
+    /// A numeric frame field.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum FramePart {
         FrameVersion = "frame version",
-        /// The apiKey.
         ApiKey = "type",
         /// The record version.
         Version = "version",
@@ -65,7 +64,7 @@ impl fmt::Debug for Frame<'_> {
 }
 
 impl<'a> Frame<'a> {
-    /// Reads the frame of a value. A null value is given as an empty one.
+    /// Parses the frame of a value. Pass an empty slice for null.
     ///
     /// # Errors
     /// When a number cannot be read or is out of range, or the frame version is not 1.

@@ -1,6 +1,6 @@
-//! UTF-8 as Java's `new String(bytes, UTF_8)` decodes it. It replaces malformed input as Rust does,
-//! except that an encoded surrogate becomes one replacement character, not three, and that a sequence
-//! cut by the end becomes one as far as its bytes might still have become a character or a surrogate.
+//! UTF-8 as Java's `new String(bytes, UTF_8)` decodes it. It replaces malformed input as Rust does, except that an
+//! encoded surrogate becomes one replacement character, not three, and that a sequence truncated by the end of input
+//! becomes one if it is a valid prefix of a character or surrogate.
 
 /// Decodes bytes that are not all UTF-8.
 pub(super) fn decode(bytes: &[u8]) -> String {
@@ -21,16 +21,16 @@ pub(super) fn decode(bytes: &[u8]) -> String {
     out
 }
 
-/// How many bytes at the start, which begin no character, are replaced together.
+/// The length of the invalid sequence at the start, which becomes one replacement character.
 fn malformed(bytes: &[u8]) -> usize {
     let continues = |at: usize| bytes.get(at).is_some_and(|b| b & 0xc0 == 0x80);
     let second = bytes.get(1).copied();
     match (bytes.first().copied(), second) {
-        // An overlong form has no second byte that would do.
+        // An overlong or out-of-range sequence is already invalid at its second byte.
         (Some(0xe0), Some(0x80..=0x9f)) => 1,
         (Some(0xf0), Some(0x80..=0x8f)) | (Some(0xf4), Some(0x90..=0xbf)) => 1,
         (Some(0xe0..=0xef), _) if !continues(1) => 1,
-        // Whole only when it is a surrogate.
+        // A complete three-byte sequence can only be invalid here if it is a surrogate.
         (Some(0xe0..=0xef), _) if continues(2) => 3,
         (Some(0xe0..=0xef), _) => 2,
         (Some(0xf0..=0xf4), _) if !continues(1) => 1,

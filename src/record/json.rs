@@ -5,19 +5,19 @@ use super::dynamic::{Decoded, List, Struct, Value};
 use crate::schema::{Field, Record};
 use crate::text::{Append, Base64, JavaDouble};
 
-/// Which fields are not shown: given a struct and the index of a field of its schema.
+/// Decides whether to hide a field, given its struct and its index in the schema.
 pub type Hide = fn(&Struct<'_>, usize) -> bool;
 
-/// What is in place of a value that is not shown.
+/// The placeholder for a hidden value.
 pub const REDACTED: &str = "[redacted]";
 
-/// Writes records as JSON, each at the end of a text.
+/// Appends records to a string as JSON.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Json {
-    /// Everything that a record holds, as it is. Without it as kafka-dump-log 4.4.0: tagged fields that equal their
-    /// default are left out, and what is no UTF-8 is replaced.
+    /// Write the record's exact contents. Otherwise match kafka-dump-log 4.4.0, which omits tagged fields with default
+    /// values and replaces invalid UTF-8.
     pub exact: bool,
-    /// Without it nothing is hidden.
+    /// `None` hides nothing.
     pub hide: Option<Hide>,
 }
 
@@ -37,7 +37,7 @@ impl Json {
             if !self.exact && view.field.is_tagged(data.version()) && view.is_default() {
                 continue;
             }
-            // That a value is null is no secret.
+            // Null is never secret.
             match self.hide.is_some_and(|hides| !matches!(value, Value::Null) && hides(data, view.index)) {
                 true => _ = key(out, view.field).add("\"").add(REDACTED).add("\""),
                 false => self.value(value, key(out, view.field)),
@@ -46,7 +46,7 @@ impl Json {
         out.push('}');
     }
 
-    /// A value, with the fields of structs in it hidden or shown.
+    /// Appends a value, applying `hide` to the fields of nested structs.
     pub fn value(self, value: Value<'_>, out: &mut String) {
         match value {
             Value::Null => out.push_str("null"),
@@ -86,20 +86,20 @@ pub fn begin_record(schema: &Record, version: i16, out: &mut String) {
     out.add("{\"type\":\"").add(schema.kafka_name()).add("\",\"version\":").number(version).add(",\"data\":");
 }
 
-/// Adds the key of a field. Before the first one there is no comma.
+/// Appends a field's key, preceded by a comma unless it is the first.
 fn key<'o>(out: &'o mut String, field: &Field) -> &'o mut String {
     let from = usize::from(out.as_bytes().last() == Some(&b'{'));
     out.add(field.json_key.get(from..).unwrap_or_default())
 }
 
-/// The JSON of a metadata record as kafka-dump-log prints it, secrets among it.
+/// The JSON of a metadata record as kafka-dump-log prints it, including secrets.
 pub fn record_json(record: &Decoded<'_>) -> String {
     let mut out = String::new();
     Json::default().record(record, &mut out);
     out
 }
 
-/// The JSON of the fields of a record, likewise.
+/// Like `record_json`, but only the fields.
 pub fn struct_json(data: &Struct<'_>) -> String {
     let mut out = String::new();
     Json::default().fields(data, &mut out);
@@ -110,7 +110,7 @@ pub fn struct_json(data: &Struct<'_>) -> String {
 // Kafka: Jackson; control characters without a short form are `\u` with upper-case digits.
 pub fn add_string(out: &mut String, text: &str) {
     let is_special = |b: u8| b < b' ' || b == b'"' || b == b'\\';
-    // Nearly none has any. Asked of all, many bytes are looked at at once.
+    // Few strings need escaping. A scan without an early exit can be vectorized.
     if !text.bytes().fold(false, |any, b| any | is_special(b)) {
         out.add("\"").add(text).push('"');
         return;

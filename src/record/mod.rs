@@ -1,8 +1,8 @@
-//! Records of the metadata log: the frame of a value, the typed form of every metadata and control
-//! record, and the form by schema that also serves records whose type is only known at run time.
+//! Records of the metadata log: the frame of a value, the typed form of every metadata and control record, and a
+//! schema-driven form that also handles records whose type is only known at run time.
 //!
-//! Records borrow the bytes they are in and allocate nothing. What cannot be read is distinguished by
-//! how far reading came ([`Unread`]); nothing is guessed.
+//! Records borrow their bytes and do not allocate. Failures are classified by the stage at which decoding stopped
+//! ([`Unread`]); nothing is guessed.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -44,12 +44,11 @@ pub struct Reading<'a> {
     /// The frame it came in.
     pub frame: Frame<'a>,
     pub record: MetadataRecord<'a>,
-    /// How many tagged fields that the schema does not know it holds, nested ones included. Each is
-    /// kept in `unknown_tags` of the struct it is in.
+    /// The number of unknown tagged fields, including nested ones. Each is kept in its struct's `unknown_tags`.
     pub unknown_tags: u32,
 }
 
-/// Why a value is not a metadata record that can be used, by how far reading came.
+/// Why a value is not a usable metadata record, by the stage at which decoding failed.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Unread<'a> {
     /// The value has no frame.
@@ -59,7 +58,7 @@ pub enum Unread<'a> {
     /// The record is known, but not at a version this high.
     // Kafka: reads it by the rules of its highest known version, and only nested structs refuse it.
     UnknownVersion(Frame<'a>),
-    /// The body is not what its type and version say. Positions count from the start of the value.
+    /// The body is malformed for its type and version. Positions are relative to the start of the value.
     Body(Frame<'a>, Malformed),
     /// The record was read, and these bytes are left after it. Kafka refuses it.
     Leftover(Frame<'a>, Box<MetadataRecord<'a>>, &'a [u8]),
@@ -68,31 +67,31 @@ pub enum Unread<'a> {
 /// Reads the value of a metadata record. A null value is read as an empty one.
 ///
 /// # Errors
-/// [`Unread`] says how far reading came.
+/// [`Unread`] says at which stage decoding failed.
 // Kafka: MetadataRecordSerde.
 #[inline]
 pub fn read(value: &[u8]) -> Result<Reading<'_>, Unread<'_>> {
     read_with(value, &mut ())
 }
 
-/// Reads as [`read`] does and shows where each field is in the value, also those before a fault.
+/// Like [`read`], but reports each field's position to `spans`, even if decoding fails later.
 ///
 /// # Errors
-/// [`Unread`] says how far reading came.
+/// [`Unread`] says at which stage decoding failed.
 #[inline]
 pub fn read_with<'a, S: Spans>(value: &'a [u8], spans: &mut S) -> Result<Reading<'a>, Unread<'a>> {
     let frame = Frame::parse(value).map_err(Unread::Frame)?;
     MetadataRecord::read(frame, value, spans)
 }
 
-/// A PartitionRecord and its version, as [`read`] gives them. `None` for any other value, and for one with tagged fields or
-/// bytes that the layout does not know. It is always inlined, so that fields which nobody looks at are not even stored.
+/// Decodes a PartitionRecord and its version like [`read`]. Returns `None` for any other value, or if there are unknown
+/// tags or trailing bytes. Always inlined, so that unused fields are never stored.
 #[inline(always)]
 pub fn read_partition(value: &[u8]) -> Option<(i16, PartitionRecord<'_>)> {
     read_only(value, PartitionRecord::API_KEY, PartitionRecord::HIGHEST_VERSION)
 }
 
-/// The same for a PartitionChangeRecord.
+/// Like `read_partition`, for a PartitionChangeRecord.
 #[inline(always)]
 pub fn read_change(value: &[u8]) -> Option<(i16, PartitionChangeRecord<'_>)> {
     read_only(value, PartitionChangeRecord::API_KEY, PartitionChangeRecord::HIGHEST_VERSION)
@@ -112,8 +111,8 @@ fn read_only<'a, R: Wire<'a>>(value: &'a [u8], api_key: i16, highest: i16) -> Op
     }
 }
 
-/// One of the lists of ids of a PartitionRecord, by its value: its replicas (0), the ISR (1), those being
-/// removed (2) or added (3). What comes after it is not read. Nothing for any other value.
+/// Decodes one broker list from a PartitionRecord value: replicas (0), ISR (1), removing (2) or adding (3). Later
+/// fields are not read. Returns `None` for any other value.
 #[inline]
 pub fn partition_list(value: &[u8], place: usize) -> Option<Array<'_, i32>> {
     let frame = Frame::parse(value).ok()?;
@@ -122,7 +121,7 @@ pub fn partition_list(value: &[u8], place: usize) -> Option<Array<'_, i32>> {
         return None;
     }
     let mut cursor = Cursor::at(value, frame.body_at);
-    // Its number and the id of its topic.
+    // Skip the partition id and topic id.
     cursor.take(20).ok()?;
     let mut read = || Array::read(&mut cursor, frame.version, &mut ()).ok();
     for _ in 0..place {
@@ -132,7 +131,7 @@ pub fn partition_list(value: &[u8], place: usize) -> Option<Array<'_, i32>> {
 }
 
 /// Reads the body of a record of one type.
-// A function of its own for each type: inlined into one, their frames and copies add up.
+// One function per type: if they were all inlined, their stack frames and copies would add up.
 #[inline(never)]
 fn read_body<'a, T: Wire<'a>, S: Spans>(
     frame: Frame<'a>,
@@ -158,7 +157,7 @@ mod tests {
     use crate::bytes::Fault;
     use crate::ids::Uuid;
 
-    /// A part of the layout is in `partition_list`: the generated reader has all of it.
+    /// `partition_list` hard-codes part of the layout, so compare it with the generated reader.
     #[test]
     fn a_list_alone_is_that_of_the_whole_record() {
         for version in 0..=PartitionRecord::HIGHEST_VERSION {
@@ -197,7 +196,7 @@ mod tests {
             let reading = read(&value).unwrap().record;
             assert_eq!(known, version);
             assert_eq!(MetadataRecord::Partition(record), reading);
-            // The count of its tags: one, of number 99 and without a byte.
+            // Replace the empty tag section with one zero-length field, tag 99.
             assert_eq!(value.pop(), Some(0));
             value.extend([1, 99, 0]);
             assert_eq!(read(&value).unwrap().unknown_tags, 1);

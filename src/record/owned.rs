@@ -1,5 +1,4 @@
-//! Records that own what they hold, as a tree of named fields: what is encoded, and a form in which
-//! records read in different ways can be compared.
+//! Owned records as a tree of named fields. Used as encoder input, and to compare the results of different decoders.
 
 use crate::ids::Uuid;
 
@@ -7,13 +6,10 @@ use crate::ids::Uuid;
 #[derive(Clone, Debug, PartialEq)]
 pub enum Owned {
     Null,
-    /// A boolean.
     Bool(bool),
     /// An integer of any width.
     Int(i64),
-    /// A double.
     Float(f64),
-    /// An id.
     Uuid(Uuid),
     /// A string; bytes that need not be UTF-8.
     Text(Vec<u8>),
@@ -23,7 +19,7 @@ pub enum Owned {
     Struct(Fields),
 }
 
-/// The fields of a record or nested struct, those that are set. Absent ones mean their schema default.
+/// The explicitly set fields of a record or nested struct. Absent fields have their schema default.
 ///
 /// ```
 /// use kraftlens::record::fields;
@@ -35,19 +31,19 @@ pub struct Fields {
     pub(super) tags: Vec<(u32, Vec<u8>)>,
 }
 
-/// No fields yet.
+/// Creates an empty set of fields.
 pub fn fields() -> Fields {
     Fields::default()
 }
 
 impl Fields {
-    /// Sets a field by its schema name, in place of what it was set to before.
+    /// Sets a field by its schema name, replacing any previous value.
     pub fn set(mut self, name: &str, value: impl Into<Owned>) -> Self {
         self.put(name, value.into());
         self
     }
 
-    /// Sets a field by its schema name, in place of what it was set to before.
+    /// Sets a field by its schema name, replacing any previous value.
     pub fn put(&mut self, name: &str, value: Owned) {
         match self.set.iter_mut().find(|(n, _)| n == name) {
             Some((_, old)) => *old = value,
@@ -55,7 +51,7 @@ impl Fields {
         }
     }
 
-    /// Adds a tagged field as raw bytes, whatever the schema says of its tag.
+    /// Adds a tagged field as raw bytes, without checking the schema.
     pub fn tag(mut self, tag: u32, bytes: impl Into<Vec<u8>>) -> Self {
         self.tags.push((tag, bytes.into()));
         self

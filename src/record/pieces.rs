@@ -1,5 +1,5 @@
-//! The bytes of a record, piece by piece: what each byte is there for, from the length of its frame to
-//! its last tag. The pieces without parts of their own are one after the other, with no gap.
+//! Splits a record into labeled byte ranges, from its length prefix to its last tag. The leaf pieces cover the record
+//! without gaps.
 
 use super::dynamic::{self, List, Struct, Value};
 use super::frame::Frame;
@@ -11,27 +11,27 @@ use std::ops::Range;
 /// A run of bytes of a record.
 #[derive(Clone, Debug)]
 pub struct Piece<'a> {
-    /// What they are: `attributes`, `value.apiKey`, `data.endPoints[0].name`; a word in parentheses
-    /// where the bytes belong to no field: `(count)` of a list, `(tag)` before a tagged field.
+    /// The label, such as `attributes`, `value.apiKey` or `data.endPoints[0].name`. Bytes outside any field get a word
+    /// in parentheses: `(count)` for a list's length, `(tags)` before a tagged field.
     pub path: String,
-    /// Where they are, counted from the first byte of the record.
+    /// The byte range, relative to the start of the record.
     pub span: Range<usize>,
-    /// How deep in the record: 0 for the frame.
+    /// The nesting depth: 0 for the frame.
     pub depth: usize,
-    /// What they say.
+    /// The decoded meaning of a piece.
     pub meaning: DecodedRecord<'a>,
-    /// The field of a record that they belong to: its struct, and its index there.
+    /// The field that the bytes belong to, as its struct and index.
     pub field: Option<(Struct<'a>, usize)>,
-    /// Whether pieces inside it follow.
+    /// Whether child pieces follow.
     pub has_parts: bool,
 }
 
-/// What bytes say.
+/// The decoded meaning of a piece.
 #[derive(Clone, Copy, Debug)]
 pub enum DecodedRecord<'a> {
-    /// Nothing by themselves.
+    /// The bytes have no value of their own.
     None,
-    /// A number of the frame.
+    /// A numeric frame field.
     Number(i64),
     /// The value of a field.
     Value(Value<'a>),
@@ -39,9 +39,9 @@ pub enum DecodedRecord<'a> {
     Unread(&'static str),
 }
 
-/// Takes a record apart. `bytes` are those of the record, its length first, as
-/// [`Record::length`](crate::log::Record::length) counts them; `control` says that its batch is a
-/// control batch. What cannot be read is a piece like the others.
+/// Splits a record into pieces. `bytes` is the whole record including its length prefix, as counted by
+/// [`Record::length`](crate::log::Record::length). `control` is set for a control batch. Unreadable bytes become a
+/// piece too.
 pub fn pieces<'a>(bytes: &'a [u8], control: bool, schemas: &'a Schemas) -> Vec<Piece<'a>> {
     let mut apart = Apart { bytes, schemas, pieces: Vec::new() };
     let mut cursor = Cursor::new(bytes);
@@ -93,7 +93,7 @@ impl<'a> Apart<'a> {
             self.data(value);
         }
         let headers = self.number("headerCount", c, |c| c.varint().map(i64::from))?;
-        // Each takes two bytes at least, or reading fails.
+        // The loop is bounded: each header consumes at least two bytes or fails.
         for n in 0..headers {
             for part in ["key", "value"] {
                 let name = format!("headers[{n}].{part}");
@@ -112,7 +112,7 @@ impl<'a> Apart<'a> {
         Ok(number)
     }
 
-    /// So many bytes; none for a negative number, which represents null.
+    /// Consumes `size` bytes. A negative size means null and consumes nothing.
     fn block(&mut self, c: &mut Cursor<'a>, size: i64) -> Result<Range<usize>, Malformed> {
         let start = c.position();
         c.take(usize::try_from(size).unwrap_or(0))?;
@@ -138,7 +138,7 @@ impl<'a> Apart<'a> {
         };
         let mut c = Cursor::at(self.bytes, at.start);
         for name in ["value.frameVersion", "value.apiKey", "value.version"] {
-            // They were read once.
+            // Cannot fail: `Frame::parse` has already read these.
             let _ = self.number(name, &mut c, |c| c.uvarint().map(i64::from));
         }
         match dynamic::decode(self.schemas, value) {
@@ -162,7 +162,7 @@ impl<'a> Apart<'a> {
         self.leaf("(leftover)", span, 1, DecodedRecord::Unread("left over after the record"));
     }
 
-    /// The fields that could be read of a record that ends in a fault, and where they end in the value.
+    /// Adds the fields decoded before the error. Returns the position in the value where they end.
     fn up_to_the_fault(&mut self, value: &'a [u8], start: usize) -> usize {
         let mut seen = Seen::default();
         let _ = super::read_with(value, &mut seen);
@@ -171,7 +171,7 @@ impl<'a> Apart<'a> {
             if span.start < end {
                 continue;
             }
-            // The marks between fields: of lists, of structs that are there, of tags.
+            // The bytes between fields: list counts, struct presence bytes and tags.
             if end > 0 {
                 self.leaf("data.(mark)", shift(end..span.start, start), 1, DecodedRecord::None);
             }
@@ -189,8 +189,8 @@ impl<'a> Apart<'a> {
         self.structure("data", data, data.span(), start, 1);
     }
 
-    /// The fields of a struct, and what is between them. `span` and those of fields count from the
-    /// start of the value, which is at `start` in the record.
+    /// Adds a struct's fields and the bytes between them. All spans are relative to the value, which begins at `start`
+    /// in the record.
     fn structure(&mut self, path: &str, data: &Struct<'a>, span: Range<usize>, start: usize, depth: usize) {
         let mut parts = Vec::new();
         for view in data.fields() {
@@ -277,7 +277,7 @@ fn shift(span: Range<usize>, by: usize) -> Range<usize> {
     span.start.saturating_add(by)..span.end.saturating_add(by)
 }
 
-/// Fields that were read, those inside others left out once the outer one is whole.
+/// The fields read so far. A completed field replaces the fields nested in it.
 #[derive(Default)]
 struct Seen {
     whole: Vec<(&'static str, Range<usize>)>,

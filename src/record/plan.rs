@@ -1,8 +1,8 @@
-//! JSON of the records that come by the million, in one walk over their bytes.
+//! A fast path that writes high-volume records as JSON in one walk over their bytes.
 //!
 //! A plan is a schema narrowed to one version, with its keys and defaults ready as text. Only records that consist of
-//! numbers and ids have one, so a plan never meets a secret. It gives up on anything unusual and leaves that to [`Json`],
-//! which writes the same text; the fuzz target `record` compares the two.
+//! numbers and ids have one, so a plan never handles a secret. It gives up on anything unusual and leaves that to
+//! [`Json`], which writes the same text; the fuzz target `record` compares the two.
 
 use super::Frame;
 use super::dynamic;
@@ -27,7 +27,7 @@ struct Step {
     key: ([u8; 32], usize),
     item: Item,
     is_list: bool,
-    /// Of a tagged field: its tag, and its default as JSON.
+    /// For a tagged field, its tag and its default as JSON.
     tagged: Option<(usize, String)>,
 }
 
@@ -67,7 +67,7 @@ impl Plan {
         let mut text = [0; 640];
         let (mut length, mut rest) = self.walk(body, &mut None, &mut text)?;
         let mut tags = 0u32;
-        // Tagged fields come last in the bytes but not in the text: with any, the text is written again.
+        // Tagged fields come last on the wire but not in the JSON, so rewrite the text if there are any.
         if let count @ 1.. = rest.uvarint().ok()? {
             let mut tagged: Tagged<'_> = Default::default();
             for _ in 0..count {
@@ -105,7 +105,7 @@ impl Plan {
             if let Some(value) = tagged.as_mut().and_then(|tagged| tagged.get_mut(*tag)?.take()) {
                 let (mut value, start) = (Cursor::new(value), out.length.saturating_add(step.key.1));
                 step.write(&mut value, &mut out)?;
-                // Kafka writes no defaults, and our two forms of JSON differ about them.
+                // Kafka never writes tagged defaults, and our two JSON forms treat them differently.
                 if value.left() > 0 || out.text.get(start..out.length)? == default.as_bytes() {
                     return None;
                 }
@@ -159,7 +159,7 @@ struct Out<'t> {
 }
 
 impl Out<'_> {
-    /// Room for `N` bytes, of which the first `used` count.
+    /// Returns space for `N` bytes, but advances by only `used`.
     #[inline(always)]
     fn next<const N: usize>(&mut self, used: usize) -> Option<&mut [u8; N]> {
         let room = self.text.get_mut(self.length..)?.first_chunk_mut()?;

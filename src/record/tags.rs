@@ -1,5 +1,4 @@
-//! Tagged fields at the end of a struct: those that the schema knows, on their way to the typed record,
-//! and those that it does not, kept as bytes.
+//! Tagged fields at the end of a struct. Known ones are decoded into the typed record; unknown ones are kept as bytes.
 
 use super::value::{Oddity, Spans, Wire, field, long_varint, uvarint};
 use crate::bytes::{Cursor, Fault, Malformed, Read};
@@ -16,12 +15,10 @@ pub struct Tags<'a> {
 }
 
 impl<'a> Tags<'a> {
-    /// How many there are.
     pub fn len(&self) -> usize {
         self.unknown as usize
     }
 
-    /// Whether there is none.
     pub fn is_empty(&self) -> bool {
         self.unknown == 0
     }
@@ -50,30 +47,30 @@ fn is_known(known: u32, tag: u32) -> bool {
 }
 
 /// A walk over the tagged fields at the end of a struct.
-// Kafka: the generated readers take tags in any order, and the last of several counts; so do we.
+// Kafka: the generated readers accept tags in any order, and the last duplicate wins. We do the same.
 pub(super) struct TagWalk {
     left: u32,
     start: usize,
     known: u32,
     unknown: u32,
-    /// Where the count is, and the greatest tag so far; only looked at by a strict listener.
+    /// The position of the count, and the highest tag so far. Only used with `Spans::STRICT`.
     at: usize,
     greatest: Option<u32>,
 }
 
-/// One tagged field, and a cursor over its value that sees nothing behind it.
+/// One tagged field, with a cursor limited to its value.
 pub(super) struct Tag<'a> {
     pub(super) number: u32,
     pub(super) value: Cursor<'a>,
 }
 
 impl TagWalk {
-    /// Begins at the count of a section, given which tags the schema knows.
+    /// Reads the section's count. `known` is a bit mask of the tags in the schema.
     #[inline(always)]
     pub(super) fn new(cursor: &mut Cursor<'_>, known: u32) -> Read<Self> {
         let at = cursor.position();
         let left = cursor.uvarint()?;
-        // Each takes at least its tag and its size.
+        // Each field takes at least two bytes: tag and size.
         let wanted = u64::from(left).saturating_mul(2);
         if wanted > cursor.left() as u64 {
             let what = Fault::Short { wanted, left: cursor.left() as u64 };
@@ -82,7 +79,7 @@ impl TagWalk {
         Ok(Self { left, start: cursor.position(), known, unknown: 0, at, greatest: None })
     }
 
-    /// The next field that the schema knows; unknown ones are told to `spans`.
+    /// Returns the next known field, reporting unknown ones to `spans`.
     #[inline(always)]
     pub(super) fn next<'a, S: Spans>(&mut self, cursor: &mut Cursor<'a>, spans: &mut S) -> Read<Option<Tag<'a>>> {
         if S::STRICT && cursor.position() == self.start && long_varint(cursor.since(self.at)) {
@@ -115,7 +112,7 @@ impl TagWalk {
         }
     }
 
-    /// Passes over the fields of a struct whose schema has no tagged ones.
+    /// Skips the tagged fields of a struct whose schema defines none.
     #[inline(always)]
     pub(super) fn skip_unknown<'a, S: Spans>(&mut self, cursor: &mut Cursor<'a>, spans: &mut S) -> Read<()> {
         while self.next(cursor, spans)?.is_some() {}
@@ -131,7 +128,7 @@ impl TagWalk {
 
 impl<'a> Tag<'a> {
     /// Reads the value, which must fill the announced size.
-    // Kafka: the generated readers pass over the size of a known tag and read by its type.
+    // Kafka: the generated readers ignore the size of a known tag and read the value by its type.
     #[inline(always)]
     pub(super) fn read<T: Wire<'a>, S: Spans>(mut self, version: i16, spans: &mut S, name: &'static str) -> Read<T> {
         let (at, size) = (self.value.position(), self.value.left());
@@ -156,7 +153,7 @@ impl<'a> Tag<'a> {
         Malformed { at, what: Fault::TagSize { tag: self.number, size, used } }
     }
 
-    /// A tag that the schema knows, at a version without it.
+    /// The error for a known tag that this version does not have.
     // Kafka: the generated readers refuse the record then.
     #[inline]
     pub(super) fn not_in_version(&self) -> Malformed {

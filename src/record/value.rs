@@ -1,6 +1,6 @@
-//! What fields hold, borrowed from the bytes of a record: strings, lists, tagged fields.
+//! Field values, borrowed from the bytes of a record: strings, lists, tagged fields.
 //!
-//! Everything here was walked once when its record was decoded, so that reading it again cannot fail.
+//! All values were validated when the record was decoded, so reading them again cannot fail.
 
 use crate::bytes::{Cursor, Fault, Malformed, Read};
 use crate::ids::Uuid;
@@ -8,39 +8,37 @@ use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;
 
-/// Where the fields of a record are, reported while it is decoded. `()` listens to nothing.
+/// Receives field positions while a record is decoded. `()` ignores them.
 pub trait Spans {
-    /// Whether [`Spans::odd`] wants to hear. Looking for what is odd costs time, so it is left out
-    /// otherwise.
+    /// Whether to call [`Spans::odd`]. The checks cost time, so they are skipped by default.
     const STRICT: bool = false;
 
-    /// A field was read: its schema name and its bytes in the value, `start` to before `end`. Fields
-    /// of a nested struct come before the field that holds it; a tagged field's bytes are those of its
-    /// value.
+    /// A field was read from `start..end` of the value. Nested fields are reported before their parent. For a tagged
+    /// field, the range covers only its value.
     fn field(&mut self, name: &'static str, start: usize, end: usize);
 
     /// A tagged field that the schema does not know was skipped: its tag and its bytes.
     fn unknown_tag(&mut self, tag: u32, start: usize, end: usize);
 
-    /// Bytes that read well and that no writer of Kafka's makes, at a byte of the value.
+    /// Byte `at` of the value starts an encoding that is readable, but that Kafka never writes.
     fn odd(&mut self, oddity: Oddity, at: usize) {
         let _ = (oddity, at);
     }
 }
 
-/// An encoding that reads well, and that Kafka does not write.
+/// An encoding that is readable, but that Kafka never writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Oddity {
     /// A varint with more bytes than its number needs.
     LongVarint,
-    /// A boolean other than 0 and 1. Kafka takes every other byte for true.
+    /// A boolean other than 0 or 1. Kafka treats any non-zero byte as true.
     Bool(u8),
     /// A string that is not UTF-8. Kafka decodes it with replacement characters.
     NotUtf8,
-    /// A tag after a greater one.
+    /// A tag out of ascending order.
     TagOrder(u32),
-    /// A tag that was there before; the last one counts.
+    /// A duplicate tag. The last one wins.
     RepeatedTag(u32),
 }
 
@@ -64,7 +62,7 @@ impl Spans for () {
     fn unknown_tag(&mut self, _: u32, _: usize, _: usize) {}
 }
 
-/// Counts unknown tagged fields on their way to another listener.
+/// Counts unknown tagged fields and forwards all events to `inner`.
 pub(super) struct Counting<'s, S> {
     pub(super) inner: &'s mut S,
     pub(super) unknown: u32,
@@ -90,15 +88,15 @@ impl<S: Spans> Spans for Counting<'_, S> {
     }
 }
 
-/// Something that a field or a list can hold.
+/// A type that can be decoded as a field or list item.
 pub trait Wire<'a>: Sized {
-    /// How many bytes each takes, when all take the same.
+    /// The encoded size in bytes, for fixed-size types.
     const SIZE: Option<usize> = None;
 
-    /// Reads one at the version of its record.
+    /// Reads one value at the given record version.
     ///
     /// # Errors
-    /// When the bytes are not one, or end before it does.
+    /// When the bytes are malformed or truncated.
     fn read<S: Spans>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> Read<Self>;
 }
 
@@ -138,13 +136,13 @@ impl<'a> Wire<'a> for bool {
     }
 }
 
-/// Reads the length or count of something: one more than it, as an unsigned varint; 0 is null.
+/// Reads a compact length or count: an unsigned varint of the length plus one, or 0 for null.
 #[inline(always)]
 pub(super) fn compact_length<S: Spans>(cursor: &mut Cursor<'_>, spans: &mut S) -> Read<Option<u32>> {
     Ok(uvarint(cursor, spans)?.checked_sub(1))
 }
 
-/// Reads an unsigned varint, and shows one that is longer than it need be.
+/// Reads an unsigned varint, reporting an overlong encoding to `spans`.
 #[inline(always)]
 pub(super) fn uvarint<S: Spans>(cursor: &mut Cursor<'_>, spans: &mut S) -> Read<u32> {
     let at = cursor.position();
@@ -155,7 +153,7 @@ pub(super) fn uvarint<S: Spans>(cursor: &mut Cursor<'_>, spans: &mut S) -> Read<
     Ok(number)
 }
 
-/// Whether the bytes of a varint are more than its number needs.
+/// Whether a varint uses more bytes than necessary.
 pub(super) fn long_varint(bytes: &[u8]) -> bool {
     matches!(bytes, [_, .., 0])
 }
@@ -188,12 +186,11 @@ impl<'a> Wire<'a> for &'a [u8] {
 pub struct Text<'a>(pub(super) &'a [u8]);
 
 impl<'a> Text<'a> {
-    /// A string that holds these bytes.
     pub fn new(bytes: &'a [u8]) -> Self {
         Self(bytes)
     }
 
-    /// The bytes as they are there.
+    /// The raw bytes.
     pub fn bytes(self) -> &'a [u8] {
         self.0
     }
@@ -203,12 +200,11 @@ impl<'a> Text<'a> {
         std::str::from_utf8(self.0).is_ok()
     }
 
-    /// Whether there is nothing in it.
     pub fn is_empty(self) -> bool {
         self.0.is_empty()
     }
 
-    /// The string as Kafka sees it: what is no UTF-8 is replaced exactly as Java replaces it.
+    /// The string as Kafka sees it: invalid UTF-8 is replaced exactly as Java replaces it.
     pub fn to_str(self) -> Cow<'a, str> {
         match std::str::from_utf8(self.0) {
             Ok(text) => Cow::Borrowed(text),
@@ -293,15 +289,12 @@ impl<T> Default for Array<'_, T> {
 }
 
 impl<T> Array<'_, T> {
-    /// A list with nothing in it.
     pub const EMPTY: Self = Self { bytes: &[], len: 0, version: 0, items: PhantomData };
 
-    /// How many items it holds.
     pub fn len(&self) -> usize {
         self.len as usize
     }
 
-    /// Whether it holds none.
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
@@ -327,13 +320,11 @@ impl<'a, T: Wire<'a>> Array<'a, T> {
         T::read(&mut cursor, self.version, &mut ()).ok()
     }
 
-    /// The first item.
     #[inline]
     pub fn first(&self) -> Option<T> {
         self.get(0)
     }
 
-    /// Whether an item equals this one.
     pub fn contains(&self, item: &T) -> bool
     where
         T: PartialEq,
@@ -341,7 +332,6 @@ impl<'a, T: Wire<'a>> Array<'a, T> {
         self.iter().any(|i| i == *item)
     }
 
-    /// The items in a vector.
     pub fn to_vec(&self) -> Vec<T> {
         self.iter().collect()
     }
@@ -358,7 +348,7 @@ impl<'a, T: Wire<'a>> Wire<'a> for Option<Array<'a, T>> {
             let wanted = u64::from(len).saturating_mul(size as u64);
             cursor.take(usize::try_from(wanted).unwrap_or(usize::MAX))?
         } else {
-            // Nothing takes less than one byte, so that the loop ends with the bytes.
+            // Every item takes at least one byte, so the remaining input bounds the loop.
             if len as usize > cursor.left() {
                 let what = Fault::Short { wanted: len.into(), left: cursor.left() as u64 };
                 return Err(Malformed { at, what });
@@ -382,7 +372,7 @@ impl<'a, T: Wire<'a>> Wire<'a> for Array<'a, T> {
 }
 
 impl<T> PartialEq for Array<'_, T> {
-    /// Equal bytes are equal items at one record version.
+    /// Within one record version, equal bytes mean equal items.
     fn eq(&self, other: &Self) -> bool {
         self.bytes == other.bytes && self.len == other.len
     }
@@ -441,7 +431,7 @@ impl<'a, T: Wire<'a>> Iterator for Items<'a, T> {
 
 impl<'a, T: Wire<'a>> ExactSizeIterator for Items<'a, T> {}
 
-/// A field that only some versions have, or a tagged one. Each state carries the value that counts.
+/// A field that only some versions have, or a tagged one. Each state carries the effective value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Field<T> {
     /// The record's version does not have it; the schema default applies.
@@ -454,7 +444,7 @@ pub enum Field<T> {
 }
 
 impl<T> Field<T> {
-    /// The value that counts.
+    /// The effective value.
     #[inline]
     pub fn value(self) -> T {
         match self {
@@ -477,7 +467,7 @@ impl<T> Field<T> {
         matches!(self, Self::Present(_))
     }
 
-    /// Another value in the same state.
+    /// Maps the value, keeping the variant.
     pub fn map<U>(self, f: impl FnOnce(T) -> U) -> Field<U> {
         match self {
             Self::NotInVersion(value) => Field::NotInVersion(f(value)),
@@ -487,7 +477,7 @@ impl<T> Field<T> {
     }
 }
 
-/// Reads a field and shows where it is.
+/// Reads a field and reports its position to `spans`.
 #[inline(always)]
 pub(super) fn field<'a, T: Wire<'a>, S: Spans>(
     cursor: &mut Cursor<'a>,

@@ -1,4 +1,4 @@
-//! The bytes of a batch header and of a record: each field with what it says, and what of it is not shown.
+//! Breaks batch headers and records down into fields, with their bytes, decoded values and redaction.
 
 use super::secrecy::{self, hides};
 use crate::log::{Batch, Record};
@@ -28,20 +28,20 @@ const HEADER: [(&str, usize, usize); 13] = [
 /// A field with its bytes.
 #[derive(Clone, Debug)]
 pub(crate) struct Part<'a> {
-    /// Its name, with those of what it is in; raw.
+    /// The unescaped field path.
     pub(crate) path: String,
-    /// The byte of the buffer that it begins at.
+    /// The start position in the buffer.
     pub(crate) position: u64,
     pub(crate) length: usize,
-    /// None when they are secret.
+    /// `None` if redacted.
     pub(crate) bytes: Option<&'a [u8]>,
-    /// What the bytes say, escaped; empty for nothing.
+    /// The decoded value, escaped; empty if there is none.
     pub(crate) says: String,
     /// Whether it consists of the parts that follow.
     pub(crate) has_parts: bool,
 }
 
-/// The header of a batch; nothing for older magics.
+/// The fields of a batch header; empty for magic 0 and 1.
 pub(crate) fn header<'a>(batch: &Batch<'a>) -> Vec<Part<'a>> {
     if batch.header().magic < 2 {
         return Vec::new();
@@ -49,7 +49,7 @@ pub(crate) fn header<'a>(batch: &Batch<'a>) -> Vec<Part<'a>> {
     let part = |&(path, at, length): &(&str, usize, usize)| {
         let bytes = batch.bytes().get(at..at.saturating_add(length));
         let number = bytes.unwrap_or_default().iter().enumerate();
-        // Signed, but for the CRC.
+        // All fields are signed except the CRC.
         let value = number.fold(0i64, |sum, (n, byte)| match n {
             0 if path != "crc" => i64::from(*byte as i8),
             _ => sum << 8 | i64::from(*byte),
@@ -66,7 +66,7 @@ pub(crate) fn header<'a>(batch: &Batch<'a>) -> Vec<Part<'a>> {
     HEADER.iter().map(part).collect()
 }
 
-/// A record, its length first. Positions are those of the buffer that it is in.
+/// The fields of a record, starting with its length. Positions are relative to its buffer.
 pub(crate) fn record<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: bool) -> Vec<Part<'a>> {
     let trusted = batch.is_crc_right();
     let is_control = batch.header().is_control();
@@ -85,7 +85,7 @@ pub(crate) fn record<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: bool) -
     let start = record.reference().position().0;
     let part = |piece: Piece<'_>| {
         let field = bytes.get(piece.span.clone());
-        // So it is written that there are no tags.
+        // A single zero byte means no tagged fields.
         let is_empty = piece.path.ends_with("(tags)") && field == Some(&[0_u8][..]);
         let hidden = !reveal && !is_empty && is_hidden(&piece, hides_value, hides_bytes);
         Part {
@@ -101,7 +101,7 @@ pub(crate) fn record<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: bool) -
     all.into_iter().map(part).collect()
 }
 
-/// Numbers of the frame are shown, and what the schema says is no secret.
+/// Whether to redact a piece. Framing numbers and non-secret fields are shown unless the whole value is hidden.
 fn is_hidden(piece: &Piece<'_>, hides_value: bool, hides_bytes: bool) -> bool {
     let in_value = piece.depth > 0 || piece.path == "value";
     match piece.field {

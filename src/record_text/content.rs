@@ -1,4 +1,4 @@
-//! What a record turned out to be, and what is known of it where it is.
+//! Decoded records and their context in the log.
 
 use super::transactions::Within;
 use crate::error::Place;
@@ -10,14 +10,14 @@ use crate::problem::{Code, Problem};
 use crate::record::{self, ControlFault, ControlReading, ControlRecord, MetadataRecord, Reading, Unread};
 use crate::source::RecordRef;
 
-/// What a record turned out to be.
+/// The result of decoding a record.
 #[derive(Clone, Debug)]
 pub(crate) enum Content<'l> {
-    /// A metadata record, or why it is none.
+    /// A metadata record, or its decoding error.
     Data(Result<Reading<'l>, Unread<'l>>),
-    /// A metadata record that a given schema reads, or one that is assumed to read.
+    /// A metadata record decoded with a user-supplied schema or a layout assumed to be compatible.
     Given(DecodedRecord<'l>),
-    /// A control record, or why it is none.
+    /// A control record, or its decoding error.
     Control(Result<ControlReading<'l>, ControlFault>),
 }
 
@@ -47,7 +47,7 @@ impl<'l> Content<'l> {
         }
     }
 
-    /// What it is about, in a batch of this epoch.
+    /// The record's subject. `epoch` is the epoch of its batch.
     pub(crate) fn about(&self, names: &TopicNames<'l>, epoch: Epoch) -> About<'l> {
         match self {
             Self::Data(Err(Unread::Leftover(_, record, _))) => names.of_record(record),
@@ -56,7 +56,7 @@ impl<'l> Content<'l> {
         }
     }
 
-    /// What is wrong with it, if anything is.
+    /// The problem with this record, if any.
     pub(crate) fn problem(&self, place: impl FnOnce() -> Place) -> Option<Problem> {
         match self {
             Self::Data(Ok(reading)) if reading.unknown_tags > 0 => {
@@ -76,7 +76,7 @@ impl<'l> Content<'l> {
     }
 }
 
-/// A record on the walk, and what is known of it.
+/// A record and its context during a walk over the log.
 #[derive(Debug)]
 pub(crate) struct Step<'w, 'l> {
     pub(crate) batch: &'w Batch<'l>,
@@ -87,14 +87,14 @@ pub(crate) struct Step<'w, 'l> {
     pub(crate) names: &'w TopicNames<'l>,
     /// The metadata transaction that it is in.
     pub(crate) within: Option<&'w Within>,
-    /// The offset in the log: of a record in a snapshot, the last one that the snapshot contains.
+    /// The log offset. For a snapshot record, the last offset that the snapshot contains.
     pub(crate) offset: Offset,
-    /// The time in the log, likewise.
+    /// The log time. For a snapshot record, the last timestamp that the snapshot contains.
     pub(crate) time: Timestamp,
 }
 
 impl Step<'_, '_> {
-    /// Whether it is about something that is asked for. One record has all voters, or all static configs of a broker.
+    /// Whether the record matches `query`, including through any voter or static config that it contains.
     pub(crate) fn is_about(&self, query: &Query) -> bool {
         let fits = |id: Id| query.fits(&self.names.about(id));
         if query.fits(&self.about) {
@@ -113,7 +113,7 @@ impl Step<'_, '_> {
     }
 }
 
-/// What is known of the record at a handle, apart from its transaction; nothing when none can be read there.
+/// Calls `tell` with the record at `at`, without transaction context. Returns `None` if no record can be read there.
 pub(crate) fn look<'l, T>(
     log: &'l Log,
     at: RecordRef,

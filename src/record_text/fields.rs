@@ -1,4 +1,4 @@
-//! The fields of a record on one line, for people. Everything is escaped.
+//! Formats a record's fields on one line. All output is escaped.
 
 use super::secrecy::{REDACTED, hides};
 use crate::ids::Timestamp;
@@ -11,8 +11,7 @@ use std::fmt::{self, Display};
 /// How many items of a list are shown.
 const ITEMS: usize = 20;
 
-/// `leader=2 isr=[1, 2]`: the fields that the record holds, but those of some names, and tagged ones
-/// only when they are there.
+/// Displays the fields present in a record, except those in `but`: `leader=2 isr=[1, 2]`.
 pub(crate) struct Fields<'f, 'a> {
     pub(crate) data: &'f Struct<'a>,
     /// Schema names of fields that are elsewhere on the line.
@@ -103,7 +102,7 @@ fn write_value(f: &mut fmt::Formatter<'_>, value: Value<'_>, reveal: bool) -> fm
     }
 }
 
-/// A struct in its usual short form, else its fields in braces.
+/// Writes endpoints and feature ranges in short form, and other structs as fields in braces.
 fn nested(f: &mut fmt::Formatter<'_>, data: &Struct<'_>, reveal: bool) -> fmt::Result {
     let get = |name: &str| match data.get(name)?.value {
         Field::Present(value) => Some(value),
@@ -124,7 +123,7 @@ fn nested(f: &mut fmt::Formatter<'_>, data: &Struct<'_>, reveal: bool) -> fmt::R
     write!(f, "{{{fields}}}")
 }
 
-/// Text, in quotes where it would not be seen to end.
+/// Displays text, quoted if it is empty or contains a delimiter.
 pub(crate) struct Word<'a>(pub(crate) &'a str);
 
 impl Display for Word<'_> {

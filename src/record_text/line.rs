@@ -1,4 +1,4 @@
-//! The line of one record, for people. Everything from the input is escaped.
+//! Formats a record as one human-readable line. All input text is escaped.
 
 use super::content::{Content, Step};
 use super::fields::{Fields, Word};
@@ -15,10 +15,10 @@ use crate::schema::{Schemas, snake};
 use crate::text::{Escaped, Hex, JavaDouble, Rfc3339, Thousands};
 use std::fmt::{self, Display};
 
-/// Bytes of a value that are shown in hexadecimal.
+/// The maximum number of bytes shown in hex.
 const HEX: usize = 64;
 
-/// How much a part of a line is to be seen.
+/// The emphasis for part of a line.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Stress {
     Quiet,
@@ -26,13 +26,13 @@ pub(crate) enum Stress {
     Bad,
 }
 
-/// Makes parts of a line stand out, as far as that can be done where it is printed.
+/// Highlights parts of a line, if the output supports it.
 pub(crate) trait Paint: Copy {
-    /// Text that is already escaped.
+    /// Highlights `text`, which must already be escaped.
     fn stress(self, stress: Stress, text: impl Display) -> String;
 }
 
-/// Nothing stands out.
+/// No highlighting.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Plain;
 
@@ -42,12 +42,12 @@ impl Paint for Plain {
     }
 }
 
-/// All but the offset.
+/// A record's line, without the offset.
 pub(crate) struct Line<'s, 'w, 'l, P> {
     pub(crate) step: &'s Step<'w, 'l>,
     pub(crate) reveal: bool,
     pub(crate) paint: P,
-    /// Whether the type and what the record is about are left out: they are in columns of their own.
+    /// Omits the record type and subject, for callers that show them in separate columns.
     pub(crate) only_value: bool,
 }
 
@@ -64,7 +64,7 @@ impl<P: Paint> Display for Line<'_, '_, '_, P> {
         }
         self.frame(f)?;
         if let Some(within) = self.step.within {
-            // What applies needs no word on each record.
+            // A committed transaction is labelled only on its first record.
             let begins = within.begin == self.step.record.reference();
             if begins || within.fate != Fate::Committed {
                 transaction(f, within, self.paint)?;
@@ -79,7 +79,7 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
         self.paint.stress(Stress::Bad, text)
     }
 
-    /// Whether bytes without a field that names them are not shown.
+    /// Whether to redact bytes outside any known field.
     fn hides_bytes(&self, key: Option<i16>) -> bool {
         !self.reveal && secrecy::hides_bytes(self.step.batch.is_crc_right(), key)
     }
@@ -135,7 +135,7 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
         }
     }
 
-    /// A record as a given schema has it, or an assumed one.
+    /// Writes a record decoded with a user-supplied or assumed schema.
     fn given(&self, f: &mut fmt::Formatter<'_>, given: &DecodedRecord<'_>) -> fmt::Result {
         let Some(decoded) = given.decoded() else {
             return Ok(());
@@ -176,7 +176,7 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
         self.tags(f, decoded, self.hides_bytes(key))
     }
 
-    /// The name of what it is about: the type says of what kind that is.
+    /// Writes the subject's name. The record type already implies its kind.
     fn name(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.step.about.name() {
             name if name.is_empty() || self.only_value => Ok(()),
@@ -184,7 +184,7 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
         }
     }
 
-    /// The value in hexadecimal.
+    /// Writes the value in hex.
     fn value(&self, f: &mut fmt::Formatter<'_>, hidden: bool) -> fmt::Result {
         match self.step.record.value() {
             None => f.write_str("; null"),
@@ -342,7 +342,7 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
         }
     }
 
-    /// What metadata records do not have: a key, headers, a time of its own.
+    /// Writes what metadata records normally lack: a key, headers, attributes or their own timestamp.
     fn frame(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let record = self.step.record;
         let hidden = !self.reveal && !self.step.batch.is_crc_right();
@@ -436,7 +436,7 @@ fn control_name(record: &ControlRecord<'_>) -> &'static str {
     }
 }
 
-/// `register broker` of `RegisterBrokerRecord`.
+/// Turns `RegisterBrokerRecord` into `register broker`.
 fn type_words(schema: &str) -> String {
     if schema == "NoOpRecord" {
         return "NoOp".to_owned();
@@ -445,7 +445,7 @@ fn type_words(schema: &str) -> String {
     snake(short).replace('_', " ")
 }
 
-/// The fields that the name of the object says.
+/// The fields already shown in the object's name.
 fn stands_in_name(about: &About<'_>) -> &'static [&'static str] {
     match about.kind {
         Some(Kind::Topic) if about.topic.is_some() => &["Name", "TopicName"],
@@ -460,7 +460,7 @@ fn stands_in_name(about: &About<'_>) -> &'static [&'static str] {
     }
 }
 
-/// Bytes in hexadecimal, the first of them when there are many.
+/// Displays bytes in hex, truncated if long.
 struct Bytes<'a>(&'a [u8]);
 
 impl Display for Bytes<'_> {

@@ -1,5 +1,4 @@
-//! A record as it is shown to people, wherever that is: its line, its bytes field by field, and what of it
-//! is secret.
+//! Human-readable rendering of records: the one-line summary, the byte breakdown and redaction.
 
 pub(crate) mod bytes;
 mod content;

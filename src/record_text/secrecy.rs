@@ -1,4 +1,4 @@
-//! Which parts of a record are not shown; what is secret, [`secrets`] decides.
+//! Decides which parts of a record to redact. [`secrets`] defines what is secret.
 
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets;
@@ -11,12 +11,12 @@ use std::borrow::Cow;
 
 pub(crate) use secrets::REDACTED;
 
-/// What decides about the fields of a record that a built-in schema reads; nothing where all are shown.
+/// The redaction callback for a built-in record type, or `None` if nothing needs redacting.
 pub(crate) fn hiding(reveal: bool, api_key: i16) -> Option<Hide> {
     (!reveal && secrets::carries_secrets(api_key)).then_some(hides)
 }
 
-/// Whether a field of a record is not shown, by its struct and its index there.
+/// Whether to redact field `index` of `data`.
 pub(crate) fn hides(data: &Struct<'_>, index: usize) -> bool {
     let Some(field) = data.layout().fields.get(index) else {
         return true;
@@ -62,15 +62,14 @@ pub(crate) fn hides(data: &Struct<'_>, index: usize) -> bool {
     }
 }
 
-/// Whether no rule is known for the fields of a record: a given schema has another one by a number that
-/// carries secrets.
+/// Whether a user-supplied schema reuses a secret-carrying apiKey for a different record, so that no field rules apply.
 pub(crate) fn hides_by_schema(schemas: &Schemas, frame: &Frame<'_>) -> bool {
     let schema = schemas.metadata_at(frame.api_key, frame.version);
     schema.is_some_and(|schema| secrets::hides_given_record(frame.api_key, schema.name()))
 }
 
-/// Whether the whole value of a record is not shown that a given schema reads. `trusted`: whether the CRC
-/// of its batch is right.
+/// Whether to redact the whole value of a record decoded with a user-supplied schema. `trusted` means that the batch
+/// CRC is valid.
 pub(crate) fn hides_given(trusted: bool, record: &Decoded<'_>) -> bool {
     let key = record.frame.api_key;
     let secret = secrets::carries_secrets(key);
@@ -94,9 +93,8 @@ fn value<'a>(data: &Struct<'a>, name: &str) -> Option<Value<'a>> {
     }
 }
 
-/// Whether a whole value is not shown, since its fields cannot be distinguished for certain: its type may
-/// carry secrets, or has perhaps become another by damage. `trusted`: whether the CRC of its batch is
-/// right.
+/// Whether to redact a whole value because its fields cannot be identified reliably: its type may carry secrets or may
+/// itself be corrupt. `trusted` means that the batch CRC is valid.
 pub(crate) fn hides_value(trusted: bool, api_key: Option<i16>, value: &[u8]) -> bool {
     match (trusted, secrets::hides_whole_value(api_key)) {
         (true, false) => false,
@@ -105,13 +103,13 @@ pub(crate) fn hides_value(trusted: bool, api_key: Option<i16>, value: &[u8]) -> 
     }
 }
 
-/// Whether bytes that belong to no field are not shown: unknown tags, leftovers, the value of a
-/// record that does not decode. Where the CRC is wrong the type may be as well, so that no type is safe.
+/// Whether to redact bytes outside any field: unknown tags, leftover bytes and undecodable values. With a bad CRC the
+/// type may be corrupt too, so no type is safe.
 pub(crate) fn hides_bytes(trusted: bool, api_key: Option<i16>) -> bool {
     !trusted || secrets::hides_whole_value(api_key)
 }
 
-/// Whether such bytes of a control record are not shown. Those that Kafka has hold no secrets.
+/// Like `hides_bytes`, for control records. Kafka's own control types contain no secrets.
 pub(crate) fn hides_control_bytes(batch: &Batch<'_>, record: &Record<'_>) -> bool {
     let key = record.key().unwrap_or_default();
     // Abort and commit markers have no schema.

@@ -1,11 +1,11 @@
-//! Tagged fields that no schema knows, wherever in a record they are.
+//! Finds unknown tagged fields at any depth in a record.
 
 use crate::record::Field;
 use crate::record::dynamic::{Struct, Value};
 use std::fmt;
 
-/// Where a struct is in a record: nothing for the record itself, else as `endPoints[1]`. It is put
-/// into words only for the few that have something to tell.
+/// The path of a struct within a record, such as `endPoints[1]`; empty for the record itself. Formatted lazily, since
+/// few structs have unknown tags.
 pub(crate) struct Within<'a> {
     above: Option<&'a Within<'a>>,
     name: &'a str,
@@ -33,7 +33,7 @@ impl fmt::Display for Within<'_> {
     }
 }
 
-/// Reports each one: the struct that it is in, its tag, its bytes.
+/// Calls `visit` with the enclosing path, tag and bytes of each unknown tagged field.
 pub(crate) fn each<'a>(data: &Struct<'a>, visit: &mut dyn FnMut(&Within<'_>, u32, &'a [u8])) {
     let record = Within { above: None, name: "", index: None };
     within(&record, data, visit);
@@ -47,7 +47,7 @@ fn within<'a>(place: &Within<'_>, data: &Struct<'a>, visit: &mut dyn FnMut(&With
             Field::Present(Value::Struct(inner)) => within(&below(None), &inner, visit),
             Field::Present(Value::Array(list)) => {
                 for (n, (item, _)) in list.iter().enumerate() {
-                    // Only lists of structs can hold any.
+                    // Only structs can have tagged fields.
                     let Value::Struct(inner) = item else { break };
                     within(&below(Some(n)), &inner, visit);
                 }

@@ -1,4 +1,4 @@
-//! The path of a leaf of the tree leads back to its object: in the history, and among the records.
+//! Checks that each leaf's path selects its object, both in the history and among the records.
 
 use super::look;
 use crate::history::{Bounds, Event, History};
@@ -28,7 +28,7 @@ fn directories() -> BTreeSet<PathBuf> {
     found
 }
 
-/// What a log says of each object.
+/// Collects the subject of every history event into `met`.
 fn told(log: &Arc<Log>, query: Query, met: &mut HashMap<Id, About<'static>>) {
     let history = History::new(log, query, Bounds::default(), |event: &Event<'_>| {
         let About { kind, id, topic, .. } = &event.about;
@@ -73,11 +73,11 @@ fn paths_lead_back_to_their_objects() {
             let query: Query = path.parse().unwrap();
             let of_kind = met.iter().filter(|(id, _)| id.kind() == kind);
             let found: Vec<&Id> = of_kind.filter(|(_, about)| query.fits(about)).map(|(id, _)| id).collect();
-            // Several topics may have had a name.
+            // Several topics may have had the same name.
             let is_it = found == [&id] || (path.contains("/byName/") && found.contains(&&id));
             assert!(is_it, "{directory:?} {path}: {found:?}");
             let is_found = look(&log, at, &names, |step| {
-                // A ClearElrRecord sets partitions and names their topic at most.
+                // A ClearElrRecord changes partitions but names at most their topic.
                 step.is_about(&query) || (kind == Kind::Partition && step.about.id.is_none())
             });
             assert_eq!(is_found, Some(true), "{directory:?} {path}");

@@ -1,12 +1,12 @@
-//! The metadata transactions of the segments, found before anything is printed: whether a record
-//! applies is only reported by a later one.
+//! Finds the metadata transactions in the segments before printing, because only a later record shows whether a
+//! transaction commits.
 
 use crate::log::{Batch, Log};
 use crate::record::{self, Frame, MetadataRecord};
 use crate::source::RecordRef;
 use crate::text::named;
 
-/// A transaction that records are in.
+/// The extent and outcome of a transaction.
 #[derive(Clone, Debug)]
 pub(crate) struct Within {
     pub(crate) name: Option<String>,
@@ -38,18 +38,17 @@ impl Transactions {
         self.all.get(n)
     }
 
-    /// Finds them by the controller's rules: a begin inside another changes nothing, an end outside
-    /// ends nothing.
+    /// Finds transactions by the controller's rules: a nested begin and an unmatched end are ignored.
     pub(crate) fn of(log: &Log) -> Self {
         Self::after(None, log.batches())
     }
 
-    /// Whether the first of them began before the records that are looked at.
+    /// Whether the first transaction began before the scanned batches.
     pub(crate) fn begins_open(&self) -> bool {
         self.begins_open
     }
 
-    /// Those of batches before which these are.
+    /// Finds the transactions in subsequent batches, carrying over one that is still open.
     pub(crate) fn more<'l>(&self, batches: impl Iterator<Item = Batch<'l>>) -> Self {
         let open = self.all.last().filter(|last| last.fate == Fate::Open);
         Self::after(open.cloned(), batches)

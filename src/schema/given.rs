@@ -1,4 +1,4 @@
-//! Schemas that are given as files or in a jar of Kafka, and what they add to the built-in ones.
+//! User-supplied schemas from files or a Kafka jar, and what they add to the built-in ones.
 
 use super::load::MAX_TEXT;
 use super::{Loaded, Record, Schemas, load};
@@ -7,40 +7,39 @@ use crate::source::{Archives, Files, Opening, Worth};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Files that are looked into at most.
+/// The maximum number of files in a schema directory.
 const MAX_FILES: usize = 4096;
 
 /// The directory of kafka-metadata-VERSION.jar with the record schemas.
 const IN_JAR: &str = "common/metadata";
 
-/// What of a small jar may be expanded.
+/// The decompression limit for a small jar, in bytes.
 const MAX_EXPANDED: u64 = 64 << 20;
 
-/// A set of schemas with the given ones in it.
+/// The result of loading user-supplied schemas.
 #[derive(Clone, Debug)]
 pub struct Given {
-    /// The given and the built-in ones.
+    /// The user-supplied and built-in schemas together.
     pub schemas: Arc<Schemas>,
-    /// Files of the directory that hold no schema of a metadata record.
+    /// Files that contain no metadata record schema.
     pub skipped: Vec<Skipped>,
 }
 
-/// A file that holds no schema of a metadata record.
+/// A file that contains no metadata record schema.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Skipped {
-    /// The file.
     pub path: PathBuf,
-    /// What it is, in words.
+    /// A description of what it is instead.
     pub what: String,
 }
 
 impl Given {
-    /// Reads schemas of metadata records as Kafka's message generator takes them: one file, the `.json` files of a
-    /// directory, those in `kafka-metadata-VERSION.jar`, or in that jar of an installation. Other files are skipped.
+    /// Reads schemas of metadata records in the format of Kafka's message generator, from one file, the `.json` files
+    /// of a directory, those in `kafka-metadata-VERSION.jar`, or in that jar of an installation. Other files are
+    /// skipped.
     ///
     /// # Errors
-    /// When the operating system refuses, a schema does not make sense, two are of one apiKey, or there
-    /// is none at all.
+    /// On an I/O error, an invalid schema or a duplicate apiKey, or if no schema is found.
     pub fn read(path: &Path) -> Result<Self> {
         let jar = jar_below(path);
         let path = jar.as_deref().unwrap_or(path);
@@ -92,7 +91,7 @@ fn is_json(file: &Path) -> bool {
     file.extension().is_some_and(|e| e.eq_ignore_ascii_case("json"))
 }
 
-/// What a file of a stream is worth. One that came alone has no name.
+/// Decides whether to keep a file from a stream. A standalone file has an empty name.
 fn worth(file: &Path, _: &[u8]) -> Worth {
     if is_json(file) || file == Path::new("") { Worth::Kept } else { Worth::Nothing }
 }
@@ -107,7 +106,7 @@ fn jar_below(folder: &Path) -> Option<PathBuf> {
             let other = ["-sources", "-javadoc", "-test"].iter().any(|kind| version.ends_with(kind));
             (!other).then(|| (version.len(), version.to_owned()))
         };
-        // Of several the newest: 4.10.0 is longer than 4.9.0.
+        // Pick the newest. Comparing lengths first sorts 4.10.0 after 4.9.0.
         paths.filter_map(|path| Some((version(&path)?, path))).max().map(|(_, path)| path)
     };
     jars(folder).or_else(|| jars(&folder.join("libs")))
@@ -126,7 +125,7 @@ fn listed(files: &Files, folder: &Path) -> Result<Vec<PathBuf>> {
 }
 
 fn text(files: &Files, path: &Path) -> Result<String> {
-    // One byte more than a text may have, so that a longer one is reported.
+    // Read one byte past the limit, so that an oversized file is detected.
     let most = u64::try_from(MAX_TEXT).unwrap_or(u64::MAX).saturating_add(1);
     let (bytes, _) = files.head(path, most).map_err(|e| Error::io(e, path))?;
     let text = String::from_utf8(bytes).map_err(|_| {
@@ -140,7 +139,7 @@ fn text(files: &Files, path: &Path) -> Result<String> {
 }
 
 impl Schemas {
-    /// These schemas and others of metadata records that take precedence, of one apiKey each.
+    /// Returns these schemas plus the `given` metadata schemas, which take precedence. Keeps one per apiKey.
     pub fn with(&self, mut given: Vec<Arc<Record>>) -> Self {
         given.sort_by_key(|record| record.key);
         given.dedup_by_key(|record| record.key);
@@ -150,7 +149,7 @@ impl Schemas {
                 continue;
             };
             let both = own.versions.and(&record.versions);
-            // Those of a built-in record are few.
+            // A built-in record has few versions, so this range is small.
             let versions = (both.lowest()..=both.highest())
                 .filter(|&version| record.name() != own.name() || !record.layout.reads_like(&own.layout, version));
             overridden.extend(versions.map(|version| (record.key, version)));
@@ -158,8 +157,8 @@ impl Schemas {
         Self { given, overridden, ..self.clone() }
     }
 
-    /// Versions of a given record that the built-in schemas do not know, or read in another way; with
-    /// whether the second. A range of versions each.
+    /// Returns the version ranges of `given` that the built-in schemas lack or decode differently, as
+    /// `(low, high, overrides)`. `overrides` is true in the second case.
     pub fn news(&self, given: &Record) -> Vec<(i16, i16, bool)> {
         let built_in = self.built_in(given.key);
         let is_news = |version: i16| match built_in {

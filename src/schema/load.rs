@@ -1,5 +1,5 @@
-//! Makes record schemas of their notation and checks that they make sense, so that whatever walks them
-//! later need not. The text may come from anyone: how deep, how long and how often is bounded.
+//! Builds and validates record schemas from their notation, so that later code can trust them. The input is untrusted,
+//! so its depth, size and field count are limited.
 
 use super::notation::{self, Document, Fault, RawField, RawRecord, RawStruct, Read, Word};
 use super::{Default, Field, Record, Struct, Type, Versions, kafka_name};
@@ -9,27 +9,26 @@ use std::sync::Arc;
 
 /// Structs may be nested this deep. Kafka's deepest is three.
 const MAX_DEPTH: usize = 8;
-/// Fields that a record may have, those of nested structs counted wherever they are.
+/// The maximum number of fields in a record, counting nested structs each time they are used.
 const MAX_FIELDS: usize = 4096;
-/// Bytes of a text. Kafka's largest record schema has 3,000.
+/// The maximum input size in bytes. Kafka's largest record schema has 3,000.
 pub(super) const MAX_TEXT: usize = 1 << 20;
 
-/// What a text holds.
+/// The contents of a schema file.
 #[derive(Debug)]
 pub enum Loaded {
     /// Record schemas, by key.
     Records(Vec<Arc<Record>>),
-    /// Something else: what, in words.
+    /// Other JSON, with a description of it.
     Other(String),
 }
 
-/// Reads record schemas from a text in the notation of Kafka's message generator: one record as an
-/// object, `//` comments allowed, or several in a list. JSON that is no schema of a metadata record is
-/// reported as such.
+/// Reads record schemas from a text in the notation of Kafka's message generator: one record as an object, `//`
+/// comments allowed, or several in a list. JSON that is not a metadata record schema is reported as such.
 ///
 /// # Errors
-/// [`ErrorKind::Schema`] with line, record and field when the text is no JSON, has a key or a type that
-/// is unknown, or contradicts itself.
+/// [`ErrorKind::Schema`] with line, record and field when the text is not JSON, has a key or a type that is unknown, or
+/// contradicts itself.
 // Kafka: MessageGenerator, MessageSpec, StructSpec, FieldSpec, FieldType.
 pub fn load(text: &str) -> Result<Loaded> {
     load_text(text).map_err(|fault| {
@@ -63,7 +62,7 @@ fn load_text(text: &str) -> Read<Loaded> {
     Ok(Loaded::Records(records))
 }
 
-/// Makes a record; nothing of one that has no versions any more.
+/// Builds a record schema. Returns `None` if it has no valid versions left.
 fn record(raw: RawRecord) -> Read<Option<Record>> {
     let RawRecord { name, api_key, valid_versions, .. } = &raw;
     let versions = parse_versions(valid_versions, &name.text)?;
@@ -87,7 +86,7 @@ fn record(raw: RawRecord) -> Read<Option<Record>> {
 /// Makes the structs of one record.
 struct Maker<'r> {
     common: &'r [RawStruct],
-    /// How many more fields there may be.
+    /// The remaining field budget.
     left: usize,
     outer: Versions,
 }
@@ -116,7 +115,7 @@ impl Maker<'_> {
         }
         let mut tags: Vec<_> = fields.iter().filter_map(|f| f.tag).collect();
         tags.sort_unstable();
-        // Kafka: StructSpec. It sets no limit; each more makes reading hostile bytes slower.
+        // Kafka: StructSpec. It sets no limit; we do, because each extra tag slows down reading hostile input.
         if tags.iter().zip(0..).any(|(&tag, wanted)| tag != wanted) || tags.len() > 32 {
             let what = format!("the tags of {} are not 0, 1, 2 and so on, 32 at most", name.text);
             return Err(Fault::new(name.at, what));
@@ -125,7 +124,7 @@ impl Maker<'_> {
         Ok(Struct { name, fields })
     }
 
-    /// Makes a field; nothing of one that no version of the record has.
+    /// Builds a field. Returns `None` if no version of the record has it.
     fn field(&mut self, raw: &RawField, path: &str, depth: usize) -> Read<Option<Field>> {
         check_name(&raw.name, path)?;
         let optional = |word: &Option<Word>| match word {
@@ -200,7 +199,7 @@ impl Maker<'_> {
             "float64" => Type::Float64,
             "uuid" => Type::Uuid,
             "string" => Type::String,
-            // Records inside a record are bytes with a length, as far as any reader goes.
+            // For decoding purposes, embedded records are just length-prefixed bytes.
             "bytes" | "records" => Type::Bytes,
             name if name.starts_with(|c: char| c.is_ascii_uppercase()) => {
                 let (common, at) = (self.common, word.at);
@@ -249,7 +248,7 @@ fn parse_versions(word: &Word, path: &str) -> Read<Versions> {
     range.ok_or_else(|| Fault::new(word.at, format!("{path} has the versions {text:?}")))
 }
 
-// Kafka: FieldSpec.fieldDefault. An empty text is the zero of any type.
+// Kafka: FieldSpec.fieldDefault. An empty string means the type's zero value.
 fn parse_default(word: &Word, kind: &Type, path: &str) -> Read<Default> {
     let number = |text: &str, low: i64, high: i64| {
         let parsed = match text.strip_prefix("0x") {

@@ -21,14 +21,14 @@ use std::sync::{Arc, OnceLock};
 
 /// All schemas of one set: metadata records by apiKey, control records by type.
 ///
-/// A set may hold two schemas of one apiKey: one that was given, and the built-in one. Each version is
-/// read by the given one when that knows it, else by the built-in one: what was given takes nothing away.
+/// An apiKey may have both a user-supplied and a built-in schema. The user-supplied one is used for the versions that
+/// it covers, and the built-in one for the rest.
 #[derive(Clone, Debug)]
 pub struct Schemas {
     metadata: Vec<Arc<Record>>,
     control: Vec<Arc<Record>>,
     given: Vec<Arc<Record>>,
-    /// Versions of built-in records that were given with another layout, or as another record.
+    /// The built-in (apiKey, version) pairs that a user-supplied schema gives a different layout or name.
     overridden: Vec<(i16, i16)>,
 }
 
@@ -50,12 +50,12 @@ impl Schemas {
         })
     }
 
-    /// The schema of a metadata record at any version: the given one, if there is one.
+    /// The schema of a metadata record regardless of version, preferring a user-supplied one.
     pub fn metadata(&self, api_key: i16) -> Option<&Arc<Record>> {
         find(&self.given, api_key).or_else(|| find(&self.metadata, api_key))
     }
 
-    /// The schema that a version of a metadata record is read by.
+    /// The schema that decodes this version of a metadata record.
     pub fn metadata_at(&self, api_key: i16, version: i16) -> Option<&Arc<Record>> {
         [&self.given, &self.metadata]
             .into_iter()
@@ -77,7 +77,7 @@ impl Schemas {
         find(&self.metadata, api_key)
     }
 
-    /// Whether a version of a metadata record means what it means to the built-in schemas.
+    /// Whether this record version is built in and not overridden by a different user-supplied schema.
     pub fn is_native(&self, api_key: i16, version: i16) -> bool {
         self.overridden.binary_search(&(api_key, version)).is_err()
             && self.built_in(api_key).is_some_and(|record| record.versions.contains(version))
@@ -88,7 +88,7 @@ impl Schemas {
         find(&self.control, type_id)
     }
 
-    /// The records that were given, by apiKey.
+    /// The user-supplied schemas, sorted by apiKey.
     pub fn given(&self) -> &[Arc<Record>] {
         &self.given
     }
@@ -114,7 +114,7 @@ fn find(records: &[Arc<Record>], key: i16) -> Option<&Arc<Record>> {
     records.get(at)
 }
 
-/// A record: its key, its known versions and the struct that it is.
+/// A record schema: its key, known versions and layout.
 #[derive(Debug)]
 pub struct Record {
     /// The apiKey of a metadata record, the type of a control record.
@@ -148,7 +148,7 @@ pub struct Struct {
 }
 
 impl Struct {
-    /// Whether both are the same bytes with the same names at a version.
+    /// Whether both structs have the same encoding and field names at this version.
     fn reads_like(&self, other: &Self, version: i16) -> bool {
         let of = |layout: &'_ Self| -> Vec<_> {
             let fields = layout.fields.iter().enumerate();
@@ -180,9 +180,8 @@ pub struct Field {
     pub name: String,
     /// The key in Kafka's JSON: the name with its first letter lowered.
     pub json_name: String,
-    /// What comes before its value in JSON when others do: `,"leaderEpoch":`.
+    /// The JSON prefix for any field but the first, such as `,"leaderEpoch":`.
     pub json_key: String,
-    /// What its value is.
     pub kind: Type,
     /// The record versions that have it.
     pub versions: Versions,
@@ -192,11 +191,11 @@ pub struct Field {
     pub tagged: Versions,
     /// Its tag, below 32, for a field that is tagged at some version.
     pub tag: Option<u32>,
-    /// What it means when absent.
+    /// The value of an absent field.
     pub default: Default,
-    /// What an int or string names, in Kafka's words: `brokerId`, `topicName`.
+    /// Kafka's entity type for an int or string, such as `brokerId` or `topicName`.
     pub entity: Option<String>,
-    /// Whether it is the key of its struct among others in a list.
+    /// Whether the field identifies its struct within a list.
     pub map_key: bool,
 }
 
@@ -217,7 +216,7 @@ impl Field {
 }
 
 impl Type {
-    /// Whether it is a struct, or a list of such.
+    /// Whether it is a struct, or a list of structs.
     pub fn has_structs(&self) -> bool {
         match self {
             Self::Array(item) => item.has_structs(),
@@ -266,7 +265,7 @@ pub enum Type {
     Struct(Arc<Struct>),
 }
 
-/// What a field means when it is absent.
+/// The value of an absent field.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Default {
     Null,
@@ -278,16 +277,16 @@ pub enum Default {
     Text(Arc<str>),
     /// An id other than the zero id.
     Id(Uuid),
-    /// The zero of its type: 0, false, the zero id, nothing in it.
+    /// The type's zero value: 0, false, the zero id or empty.
     Zero,
 }
 
 impl Default {
-    /// The id that a uuid field means when it is absent.
+    /// The value of an absent uuid field.
     pub const UUID: Uuid = Uuid::ZERO;
 }
 
-/// A range of record versions, perhaps with none in it.
+/// A possibly empty range of record versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Versions {
     low: i16,
@@ -295,10 +294,8 @@ pub struct Versions {
 }
 
 impl Versions {
-    /// No version.
     pub const NONE: Self = Self { low: 0, high: -1 };
 
-    /// Whether a version is in it.
     pub fn contains(&self, version: i16) -> bool {
         (self.low..=self.high).contains(&version)
     }
@@ -308,12 +305,10 @@ impl Versions {
         other.is_empty() || (self.contains(other.lowest()) && self.contains(other.highest()))
     }
 
-    /// Whether no version is in it.
     pub fn is_empty(&self) -> bool {
         self.low > self.high
     }
 
-    /// The lowest version.
     pub fn lowest(&self) -> i16 {
         self.low
     }

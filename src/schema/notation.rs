@@ -1,12 +1,11 @@
-//! The JSON notation of record schemas, as Kafka's message generator reads it (`MessageSpec`,
-//! `FieldSpec`, `StructSpec`), and the plainer lists of the built-in ones: what is written down, with the
-//! place of each part, before anything is made of it.
+//! Parses the JSON notation of Kafka's message generator (`MessageSpec`, `FieldSpec`, `StructSpec`) and the simpler
+//! lists of the built-in schemas. The result is uninterpreted and keeps each part's source position.
 
 use jsonc_parser::ast::{Array, Object, Value};
 use jsonc_parser::common::Ranged as _;
 use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
 
-/// Something wrong with a text, and the byte of it where it is.
+/// An error in the schema text, with its byte position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Fault {
     pub(super) at: usize,
@@ -22,14 +21,14 @@ impl Fault {
 
 pub(super) type Read<T> = Result<T, Fault>;
 
-/// A string of the text, and where it is.
+/// A string from the schema text, with its byte position.
 #[derive(Clone, Debug)]
 pub(super) struct Word {
     pub(super) at: usize,
     pub(super) text: String,
 }
 
-/// A record as it is written down.
+/// A record as written, before validation.
 #[derive(Debug)]
 pub(super) struct RawRecord {
     pub(super) api_key: i16,
@@ -47,7 +46,7 @@ pub(super) struct RawStruct {
     pub(super) fields: Vec<RawField>,
 }
 
-/// A field as it is written down.
+/// A field as written, before validation.
 #[derive(Debug)]
 pub(super) struct RawField {
     pub(super) name: Word,
@@ -63,19 +62,19 @@ pub(super) struct RawField {
     pub(super) fields: Vec<RawField>,
 }
 
-/// What a text holds.
+/// The contents of a schema file.
 #[derive(Debug)]
 pub(super) enum Document {
     /// Schemas of metadata records.
     Records(Vec<RawRecord>),
-    /// JSON about something else: what, in words.
+    /// Other JSON, with a description of it.
     Other(String),
 }
 
-/// Reads a text.
+/// Parses a schema file.
 ///
 /// # Errors
-/// When it is no JSON, or says that it is a record schema and is none.
+/// When the text is not JSON, or is a malformed record schema.
 pub(super) fn parse(text: &str) -> Read<Document> {
     // Kafka: MessageGenerator.JSON_SERDE allows comments and nothing else beyond plain JSON.
     let options = ParseOptions {
@@ -118,7 +117,7 @@ pub(super) fn parse(text: &str) -> Read<Document> {
     }
 }
 
-/// What an object is instead of the schema of a metadata record.
+/// Describes an object that is not a metadata record schema. Returns `None` if it is one.
 fn other(object: &Object<'_>) -> Option<String> {
     match object.get("type").map(|prop| &prop.value) {
         Some(Value::StringLit(kind)) if kind.value == "metadata" => None,
@@ -148,7 +147,7 @@ fn as_array<'v, 't>(value: &'v Value<'t>) -> Read<&'v Array<'t>> {
     }
 }
 
-/// An object of which every key is known and is there once.
+/// An object with no unknown or duplicate keys.
 struct Keys<'v, 't>(&'v Object<'t>);
 
 impl<'v, 't> Keys<'v, 't> {
@@ -176,7 +175,7 @@ impl<'v, 't> Keys<'v, 't> {
         Fault::new(self.0.start(), format!("the key {key:?} is missing"))
     }
 
-    /// A single value as its text: Kafka's reader takes numbers and booleans in quotes and without.
+    /// Returns a scalar as text, because Kafka accepts numbers and booleans with or without quotes.
     fn word(&self, key: &str) -> Read<Option<Word>> {
         let Some(value) = self.get(key) else {
             return Ok(None);

@@ -1,10 +1,8 @@
-//! The members of a tar, a gzip of one, a zip, or a gzip of one file, as files in directories; also what comes
-//! through a pipe.
+//! Presents a tar, tar.gz, zip, gzipped file or piped input as a directory tree.
 //!
-//! What is in a file as it is (all of a plain tar, stored members of a zip) is a part of the mapped file, and
-//! members of a zip are expanded when they are asked for. All else is read once, and of that only what metadata is
-//! read from is kept. What is expanded comes out of one [`MemoryBudget`], which grows with the archive's own
-//! size, so that no small file fills the memory.
+//! Uncompressed data (plain tars, stored zip members) is borrowed from the mapped file, and other zip members are
+//! decompressed on demand. Everything else is streamed once, keeping only files relevant to metadata. Decompression
+//! draws on one [`MemoryBudget`] that scales with the archive's size, so a small file cannot exhaust memory.
 
 mod expand;
 mod gzip;
@@ -30,16 +28,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tar::{Fault, Plain, Tar};
 
-/// The size up to which an archive has no more than [`Archives::of`] is given, and behind which each byte
-/// brings more: 1 MiB.
+/// The archive bytes covered by the initial budget given to [`Archive::load`]: 1 MiB.
 const AT_FIRST: u64 = 1 << 20;
-/// What each byte beyond those allows. Metadata compresses to a tenth or so.
+/// Budget added per further archive byte. Metadata compresses about tenfold.
 const EACH_BYTE: u64 = 128;
-/// What all looks at the beginnings of deflated members may expand to.
+/// The initial budget for probing the start of deflated members.
 const ALL_LOOKS: u64 = 1 << 30;
-/// What is read of a pipe before it is known what comes: a gzip gives the header of a tar by then.
+/// Bytes of a pipe needed to detect its format, including a tar header inside a gzip.
 const LOOKED_AT: usize = 4 << 10;
-/// How much of a tar may come through a pipe: 256 GiB.
+/// The maximum size of a piped tar: 256 GiB.
 const PIPED_AT_MOST: u64 = 256 << 30;
 
 /// An archive. Its members have the paths that they would have if the archive were a directory.
@@ -50,31 +47,31 @@ pub struct Archive {
     members: BTreeMap<PathBuf, Member>,
     problems: Problems,
     budget: MemoryBudget,
-    /// Bytes of the archive that brought something to the budget.
+    /// Archive bytes already credited to the budget.
     met: u64,
-    /// What looks at the beginnings of deflated members may still expand to.
+    /// The remaining budget for probing deflated members.
     looks: MemoryBudget,
-    /// Reports what is kept of a stream.
+    /// Decides which streamed members to keep.
     worth: Judge,
 }
 
-/// Reports what a file is worth by its path and its beginning.
+/// Decides from its path and first bytes whether to keep a file.
 pub(crate) type Judge = fn(&Path, &[u8]) -> Worth;
 
 #[derive(Clone, Debug)]
 struct Member {
-    /// Bytes that it has, as far as that is known without expanding it.
+    /// Size in bytes, as far as it is known without decompressing.
     size: u64,
     data: Data,
-    /// How many of this name came before it.
+    /// The number of earlier members with the same name.
     replaced: u64,
 }
 
 #[derive(Clone, Debug)]
 enum Data {
-    /// Bytes as they are, and what is wrong with them.
+    /// Uncompressed bytes, and a description of any damage.
     Plain(Arc<Bytes>, Range<usize>, Option<Arc<str>>),
-    /// To be expanded.
+    /// Decompressed on demand.
     Packed(Arc<Packed>),
     /// Why it cannot be read.
     Refused(Arc<str>),
@@ -86,12 +83,12 @@ enum Form {
     GzipTar,
     Gzip,
     Zip,
-    /// No archive: one file that came through a pipe.
+    /// A single piped file rather than an archive.
     File,
 }
 
 impl Form {
-    /// What bytes are, by their beginning.
+    /// Detects the format from the first bytes.
     fn of(bytes: &[u8]) -> Option<Self> {
         if bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"PK\x05\x06") {
             return Some(Self::Zip);
@@ -99,7 +96,7 @@ impl Form {
         if bytes.starts_with(b"\x1f\x8b\x08") {
             let mut head = Vec::new();
             let decoder = Gzip::new(bytes);
-            // As much as there is before a fault.
+            // On error, use what was decompressed so far.
             let _ = decoder.take(512).read_to_end(&mut head);
             let is_tar = is_tar(&head);
             return Some(if is_tar { Self::GzipTar } else { Self::Gzip });
@@ -108,8 +105,7 @@ impl Form {
     }
 }
 
-/// Whether bytes begin with the header of a tar: with its magic, or, in those that are older, with the
-/// right sum.
+/// Detects a tar header by its magic or, for older formats, its checksum.
 fn is_tar(bytes: &[u8]) -> bool {
     let Some(header) = bytes.first_chunk::<512>() else {
         return false;
@@ -119,7 +115,7 @@ fn is_tar(bytes: &[u8]) -> bool {
 
 /// Whether a file is an archive that can be opened, by its content.
 pub(super) fn is_archive(path: &Path) -> bool {
-    /// Enough for a gzip to give the header of a tar.
+    /// Enough to decompress a tar header from a gzip.
     const LOOKED_AT: u64 = 64 << 10;
     let mut head = Vec::new();
     let read = std::fs::File::open(path).and_then(|f| f.take(LOOKED_AT).read_to_end(&mut head));
@@ -140,7 +136,7 @@ impl Archive {
         }
     }
 
-    /// Reads what is in an archive. `budget`: bytes that may be expanded of one that has at most 1 MiB.
+    /// Indexes an archive. `budget` is the decompression budget in bytes for its first 1 MiB.
     pub(super) fn load(path: &Path, opening: Opening, budget: u64, worth: Judge) -> io::Result<Self> {
         let held = Arc::new(read_or_map(path, opening)?);
         let bytes: &[u8] = &held;
@@ -161,7 +157,7 @@ impl Archive {
         Ok(archive)
     }
 
-    /// Reads what comes through a pipe: a tar, gzipped or not, or one file.
+    /// Reads piped input: a tar or a single file, optionally gzipped.
     pub(super) fn receive(path: &Path, budget: u64, worth: Judge) -> io::Result<Self> {
         let mut piped = Piped::open(path)?;
         let head = piped.ahead(LOOKED_AT)?;
@@ -170,7 +166,7 @@ impl Archive {
             let words = format!("{what} is empty; check the error output of the command that feeds the pipe");
             return Err(io::Error::new(io::ErrorKind::UnexpectedEof, words));
         }
-        // What tar writes when it found nothing.
+        // An empty tar is all zeros.
         let is_empty_tar = head.len() >= 1024 && head.iter().all(|b| *b == 0);
         let form = if is_empty_tar { Some(Form::Tar) } else { Form::of(head) };
         let form = form.filter(|form| *form != Form::Zip).unwrap_or(Form::File);
@@ -184,7 +180,7 @@ impl Archive {
         Ok(archive)
     }
 
-    /// Has the budget grow with what was read of the archive.
+    /// Grows the budgets, given the total archive bytes read so far.
     fn allow(&mut self, read: u64) {
         let more = read.saturating_sub(self.met);
         self.met = self.met.saturating_add(more);
@@ -197,7 +193,7 @@ impl Archive {
         &self.path
     }
 
-    /// What sort of archive it is, in words with an article.
+    /// Describes the format, with an article.
     pub fn words(&self) -> &'static str {
         match self.form {
             Form::Tar => "a tar archive",
@@ -208,12 +204,12 @@ impl Archive {
         }
     }
 
-    /// Whether it is no archive but one file that came through a pipe.
+    /// Whether this is a single piped file rather than an archive.
     pub fn is_one_file(&self) -> bool {
         self.form == Form::File
     }
 
-    /// Memory for what comes of its content.
+    /// The memory budget for everything derived from its contents.
     pub(super) fn budget(&self) -> &MemoryBudget {
         &self.budget
     }
@@ -238,7 +234,7 @@ impl Archive {
         self.member(path).map(|member| member.size)
     }
 
-    /// Whether a member's bytes take more than they do in the archive.
+    /// Whether a member is compressed in the archive.
     pub(super) fn is_packed(&self, path: &Path) -> bool {
         self.member(path).is_some_and(|member| match &member.data {
             Data::Plain(..) => matches!(self.form, Form::GzipTar | Form::Gzip),
@@ -252,7 +248,7 @@ impl Archive {
         self.below_from(inner, inner)
     }
 
-    /// The same from a path on. Paths sort by their parts, so what is below one follows it.
+    /// Like [`Self::below`], starting at `from`. Paths sort by component, so descendants follow their parent.
     fn below_from<'a>(&'a self, inner: &'a Path, from: &Path) -> Below<'a> {
         let from = (Bound::Included(from), Bound::Unbounded);
         let members = self.members.range::<Path, _>(from);
@@ -265,11 +261,11 @@ impl Archive {
             return false;
         };
         let mut below = self.below(inner);
-        // A file that came through a pipe has no name in it.
+        // A single piped file has the empty name.
         (inner == Path::new("") && !self.members.contains_key(inner)) || below.any(|(name, _)| name != inner)
     }
 
-    /// What is directly in a directory.
+    /// Lists the direct children of a directory.
     pub(super) fn list(&self, folder: &Path) -> Option<Vec<PathBuf>> {
         let inner = folder.strip_prefix(&self.path).ok()?;
         let mut found: Vec<PathBuf> = Vec::new();
@@ -279,7 +275,7 @@ impl Archive {
                 continue;
             };
             let path = folder.join(child);
-            // Of a directory in it one name is enough; the next is the least that may follow the directory.
+            // Skip the rest of a subdirectory by seeking to the smallest name that sorts after it.
             let child = inner.join(child);
             if name != child {
                 let mut next = child.into_os_string();
@@ -293,7 +289,7 @@ impl Archive {
         Some(found)
     }
 
-    /// What is wrong with the archive, and with what concerns the files of a directory, or one file.
+    /// The problems of the archive as a whole, and of the members at or below `path`.
     pub(super) fn problems(&self, path: &Path) -> Problems {
         let mut problems = self.problems.clone();
         let inner = path.strip_prefix(&self.path).unwrap_or(path);
@@ -325,7 +321,7 @@ impl<'a> Iterator for Below<'a> {
     }
 }
 
-/// Why something of an archive is not read that would take more memory than there may be.
+/// The message for a member that exceeds the memory budget.
 pub(crate) fn too_much() -> &'static str {
     "it exceeds the decompression limit; unpack the archive and open the directory"
 }

@@ -1,4 +1,4 @@
-//! How much memory may go to what is expanded, shared by all that expand from one input.
+//! A memory budget for decompression, shared by all readers of one input.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -8,7 +8,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 pub struct MemoryBudget(Arc<AtomicU64>);
 
 impl MemoryBudget {
-    /// A budget of so many bytes.
     pub fn new(bytes: u64) -> Self {
         Self(Arc::new(AtomicU64::new(bytes)))
     }
@@ -18,23 +17,23 @@ impl MemoryBudget {
         self.0.load(Ordering::Relaxed)
     }
 
-    /// Takes so many bytes, or none when fewer are left.
+    /// Takes `bytes` from the budget. Returns false and takes nothing if too few are left.
     pub fn take(&self, bytes: u64) -> bool {
         let less = |left: u64| left.checked_sub(bytes);
         let order = Ordering::Relaxed;
         self.0.fetch_update(order, order, less).is_ok()
     }
 
-    /// Gives bytes back, or more than there were at first.
+    /// Adds bytes to the budget, possibly beyond its initial size.
     pub fn give(&self, bytes: u64) {
         let more = |left: u64| Some(left.saturating_add(bytes));
         let order = Ordering::Relaxed;
-        // It always has an answer.
+        // Cannot fail: the closure always returns `Some`.
         let _ = self.0.fetch_update(order, order, more);
     }
 }
 
-/// What one reader took of a budget; the budget has it again when the reader goes.
+/// One reader's share of a budget, returned on drop.
 #[derive(Debug)]
 pub struct Lease {
     budget: MemoryBudget,
@@ -42,7 +41,6 @@ pub struct Lease {
 }
 
 impl Lease {
-    /// Nothing taken yet.
     pub fn of(budget: MemoryBudget) -> Self {
         Self { budget, taken: AtomicU64::new(0) }
     }
@@ -51,7 +49,7 @@ impl Lease {
         &self.budget
     }
 
-    /// Takes so many bytes, or none when fewer are left.
+    /// Takes `bytes` from the budget. Returns false and takes nothing if too few are left.
     pub fn take(&self, bytes: u64) -> bool {
         let taken = self.budget.take(bytes);
         if taken {

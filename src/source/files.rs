@@ -1,4 +1,4 @@
-//! Where files are looked for: on the disk, or in an archive that is there.
+//! Uniform access to files on disk and in archives.
 
 use super::archive::{Archive, Judge, is_archive};
 use super::{Buffer, BufferId, Lease, MemoryBudget, Opening, STDIN, Source, is_device};
@@ -10,10 +10,10 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
-/// Files and directories, for reading only.
+/// A read-only file system.
 #[derive(Clone, Debug, Default)]
 pub enum Files {
-    /// Those of the operating system.
+    /// The real file system.
     #[default]
     Disk,
     /// The members of an archive, named as if it were a directory: `backup.tar.gz/node1/meta.properties`.
@@ -21,10 +21,10 @@ pub enum Files {
 }
 
 impl Files {
-    /// Where a path leads: to the disk, unless it names an archive or a pipe, or something in one.
+    /// Selects the disk, unless the path is an archive or a pipe, or is inside one.
     ///
     /// # Errors
-    /// When there is nothing at the path, or the operating system refuses.
+    /// When the path does not exist, or on another I/O error.
     pub(crate) fn of(path: &Path, archives: &Archives, opening: Opening, budget: u64, worth: Judge) -> Result<Self> {
         let metadata = match path.starts_with(STDIN) {
             true => Err(io::ErrorKind::NotADirectory.into()),
@@ -66,8 +66,7 @@ impl Files {
         }
     }
 
-    /// Memory for what is expanded: of an archive all readers share it. `own`: what a reader of files on
-    /// the disk may have.
+    /// Returns a lease on the archive's shared decompression budget or, on disk, on a new budget of `own` bytes.
     pub fn lease(&self, own: u64) -> Lease {
         match self {
             Self::Disk => Lease::of(MemoryBudget::new(own)),
@@ -75,21 +74,21 @@ impl Files {
         }
     }
 
-    /// Whether a file's bytes take more in memory than on the disk.
+    /// Whether the file is a compressed archive member.
     pub fn is_packed(&self, path: &Path) -> bool {
         self.archive().is_some_and(|archive| archive.is_packed(path))
     }
 
-    /// What is wrong with the archive itself, as far as it concerns what is below a path.
+    /// The archive problems that affect `path` or anything below it.
     pub fn problems(&self, path: &Path) -> Problems {
         let archive = self.archive();
         archive.map_or_else(Problems::default, |archive| archive.problems(path))
     }
 
-    /// Brings a file in. What is wrong with it in its archive is a problem.
+    /// Loads a file into `source`. Damage to an archive member is reported as a problem.
     ///
     /// # Errors
-    /// When the operating system refuses, or the member cannot be read.
+    /// On an I/O error, or when the member cannot be read.
     pub fn open(&self, source: &Source, path: &Path, opening: Opening, problems: &mut Problems) -> Result<BufferId> {
         let Self::Archive(archive) = self else {
             return source.open(path, opening);
@@ -102,10 +101,10 @@ impl Files {
         Ok(source.push(Buffer { bytes, file: Some(path.into()) }))
     }
 
-    /// The first bytes of a regular file, and how many it has in all.
+    /// Returns the first bytes of a regular file, and its total size.
     ///
     /// # Errors
-    /// When the operating system refuses, or the member cannot be read.
+    /// On an I/O error, or when the member cannot be read.
     pub fn head(&self, path: &Path, limit: u64) -> io::Result<(Vec<u8>, u64)> {
         let Self::Archive(archive) = self else {
             let file = open_regular(path)?;
@@ -122,7 +121,7 @@ impl Files {
     /// The last bytes of a file.
     ///
     /// # Errors
-    /// When the operating system refuses, or the member cannot be read.
+    /// On an I/O error, or when the member cannot be read.
     pub fn tail(&self, path: &Path, limit: u64) -> io::Result<Vec<u8>> {
         let Self::Archive(archive) = self else {
             let mut file = open_regular(path)?;
@@ -135,7 +134,7 @@ impl Files {
         archive.tail(path, usize::try_from(limit).unwrap_or(usize::MAX))
     }
 
-    /// How many bytes a file has; nothing when there is none.
+    /// The file size in bytes; `None` if it does not exist.
     pub fn size(&self, path: &Path) -> Option<u64> {
         match self {
             Self::Disk => path.metadata().ok().map(|metadata| metadata.len()),
@@ -159,7 +158,7 @@ impl Files {
         }
     }
 
-    /// Whether there is something at a path that is no regular file: a directory, a pipe.
+    /// Whether the path is something other than a regular file, such as a directory or a pipe.
     pub fn is_irregular(&self, path: &Path) -> bool {
         match self {
             Self::Disk => path.metadata().is_ok_and(|m| !m.is_file()),
@@ -167,7 +166,7 @@ impl Files {
         }
     }
 
-    /// Whether there is nothing at a path any more, not even a link.
+    /// Whether the path no longer exists, even as a dangling symlink.
     pub fn is_gone(&self, path: &Path) -> bool {
         match self {
             Self::Disk => path.symlink_metadata().is_err(),
@@ -178,7 +177,7 @@ impl Files {
     /// The paths directly in a directory, in no order.
     ///
     /// # Errors
-    /// When the operating system refuses.
+    /// On an I/O error.
     pub fn list(&self, folder: &Path) -> io::Result<Vec<PathBuf>> {
         match self {
             Self::Disk => {
@@ -192,10 +191,10 @@ impl Files {
         }
     }
 
-    /// What is directly in a directory, in no order. A link is reported as one and not followed.
+    /// Lists a directory's entries, unordered. Symlinks are not followed.
     ///
     /// # Errors
-    /// When the operating system refuses.
+    /// On an I/O error.
     pub fn entries(&self, folder: &Path) -> io::Result<Vec<Entry>> {
         let Self::Archive(archive) = self else {
             let entries = std::fs::read_dir(folder)?;
@@ -224,7 +223,7 @@ impl Files {
         Ok(paths.into_iter().map(entry).collect())
     }
 
-    /// The directory that a directory is in; nothing above an archive.
+    /// The parent directory; `None` for an archive's root.
     pub fn above(&self, folder: &Path) -> Option<PathBuf> {
         match self {
             Self::Archive(archive) if folder == &**archive.path() => None,
@@ -237,21 +236,19 @@ impl Files {
     }
 }
 
-/// Something in a directory.
+/// A directory entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// Where it is.
     pub path: PathBuf,
     pub kind: EntryKind,
 }
 
-/// What something in a directory is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EntryKind {
     /// A regular file.
     File,
     Folder,
-    /// A link, wherever it leads.
+    /// A symlink, regardless of its target.
     Link,
     /// A pipe, a socket, a device.
     Other,
@@ -261,7 +258,7 @@ fn is_pipe(metadata: &std::fs::Metadata) -> bool {
     !metadata.is_file() && !metadata.is_dir() && !is_device(metadata)
 }
 
-/// Opening a pipe would wait for a writer for ever.
+/// Opening a pipe could block forever.
 fn open_regular(path: &Path) -> io::Result<File> {
     if !path.metadata()?.is_file() {
         return Err(io::Error::other("not a regular file"));
@@ -285,10 +282,10 @@ pub struct Archives(Arc<Mutex<Known>>);
 
 type Known = Vec<(Identity, Arc<Archive>)>;
 
-/// What came through pipes: it comes once, whoever asks.
+/// Piped input can be read only once, so it is cached for the whole process.
 static PIPED: Mutex<Vec<Arc<Archive>>> = Mutex::new(Vec::new());
 
-/// What tells one archive from another, or from itself after a change.
+/// An archive's cache key, which changes when the file does.
 #[derive(Debug, PartialEq, Eq)]
 struct Identity {
     path: PathBuf,
@@ -317,7 +314,7 @@ impl Archives {
         if let Some((_, archive)) = known.iter().find(|(known, _)| *known == identity) {
             return Ok(Arc::clone(archive));
         }
-        // What changed meanwhile is not asked for again.
+        // Evict stale versions.
         known.retain(|(known, _)| known.path != identity.path);
         let archive = Arc::new(Archive::load(path, opening, budget, worth).map_err(io)?);
         known.push((identity, Arc::clone(&archive)));

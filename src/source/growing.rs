@@ -1,23 +1,20 @@
-//! Memory for a file that is written to while it is read: what is added comes behind what is there, and
-//! what is there never moves.
+//! An append-only buffer for a file that grows while it is read. Existing bytes never move.
 
 use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-/// Bytes that grow at their end.
 pub(super) struct Growing {
-    /// Addresses set aside for all that may come; the system gives memory for what is written alone.
+    /// Address space reserved for the maximum size. Only written pages use memory.
     memory: memmap2::MmapRaw,
-    /// How many bytes from the first on are there for everybody. They are never written again.
+    /// The length of the published prefix, which is never written again.
     filled: AtomicUsize,
-    /// Whoever writes behind them.
+    /// Serializes writers.
     adding: Mutex<()>,
 }
 
 impl Growing {
-    /// Sets addresses aside for so many bytes, or for fewer where the system refuses that many, down to
-    /// `least`.
+    /// Reserves address space for `most` bytes, retrying with less on failure, down to `least`.
     pub(super) fn new(most: usize, least: usize) -> io::Result<Self> {
         let mut bytes = most.max(least).max(1);
         let memory = loop {
@@ -34,20 +31,20 @@ impl Growing {
     #[expect(unsafe_code, reason = "a slice that stays while more is written behind it cannot be had otherwise")]
     pub(super) fn bytes(&self) -> &[u8] {
         let filled = self.filled.load(Ordering::Acquire);
-        // SAFETY: `filled` is never more than the mapping has, which lives as long as `self`; bytes below
-        // it were written before it was raised, and nothing writes below it afterwards (see `add`).
+        // SAFETY: `filled` never exceeds the mapping, which lives as long as `self`. Bytes below it were written before
+        // it was raised, and are never written again (see `add`).
         unsafe { std::slice::from_raw_parts(self.memory.as_ptr(), filled) }
     }
 
-    /// Adds up to `most` bytes: `write` puts them into memory that nobody else sees and returns how many
-    /// of them, from the first on, are to be there. Reports how many came to be.
+    /// Appends up to `most` bytes and returns the number added. `write` fills unpublished memory and returns how many
+    /// bytes to keep.
     #[expect(unsafe_code, reason = "as for `bytes`")]
     pub(super) fn add(&self, most: usize, write: impl FnOnce(&mut [u8]) -> io::Result<usize>) -> io::Result<usize> {
         let _alone = self.adding.lock().unwrap_or_else(PoisonError::into_inner);
         let filled = self.filled.load(Ordering::Relaxed);
         let free = self.memory.len().saturating_sub(filled).min(most);
-        // SAFETY: the range is inside the mapping and behind `filled`, so no slice of `bytes` reaches
-        // it; the lock keeps every other writer out. The memory is the system's zeros at first.
+        // SAFETY: the range is inside the mapping and starts at `filled`, so no slice from `bytes` overlaps it. The
+        // lock excludes other writers, and the memory is zero-initialized.
         let room = unsafe {
             let start = self.memory.as_mut_ptr().add(filled);
             std::slice::from_raw_parts_mut(start, free)

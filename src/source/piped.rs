@@ -1,4 +1,4 @@
-//! What comes through a pipe: once, and perhaps without an end.
+//! Piped input, which can be read only once and may never end.
 
 use super::open;
 use std::io::{self, BufRead, Read};
@@ -9,7 +9,7 @@ use std::time::Duration;
 /// How long a writer may pause once it has begun. A failing disk needs half a minute for a block.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// Bytes that a thread reads ahead, so that a writer who pauses forever can be detected.
+/// Reads ahead on a thread, so that a stalled writer can be detected.
 pub(super) struct Piped {
     parts: Receiver<io::Result<Vec<u8>>>,
     part: Vec<u8>,
@@ -20,14 +20,14 @@ pub(super) struct Piped {
 
 impl Piped {
     pub(super) fn open(path: &Path) -> io::Result<Self> {
-        /// What a pipe gives at once.
+        /// The size of one read from the pipe.
         const PART: usize = 64 << 10;
         let mut file = open(path)?;
         if io::IsTerminal::is_terminal(&file) {
             return Err(io::Error::other("it is a terminal: pipe a tar of a log directory into it, or give a path"));
         }
         let (sender, parts) = mpsc::sync_channel(4);
-        // It ends with the process when nothing more comes.
+        // If the writer stalls, the thread blocks until the process exits.
         std::thread::spawn(move || {
             loop {
                 let mut part = vec![0; PART];
@@ -53,7 +53,7 @@ impl Piped {
         if self.has_ended {
             return Ok(Vec::new());
         }
-        // Somebody may still have to type a password.
+        // No timeout before the first bytes: the user may still be typing a password.
         let received = match self.has_begun {
             true => self.parts.recv_timeout(PATIENCE),
             false => self.parts.recv().map_err(Into::into),
@@ -70,7 +70,7 @@ impl Piped {
         part
     }
 
-    /// The next bytes, so many when there are as many.
+    /// Peeks at `least` or more bytes, or fewer at the end of input.
     pub(super) fn ahead(&mut self, least: usize) -> io::Result<&[u8]> {
         while self.part.len().saturating_sub(self.at) < least {
             let more = self.receive()?;

@@ -1,7 +1,6 @@
-//! Tables over a state: the objects of one kind, which of them to keep, and in which order. Nothing is printed here.
+//! Table views of a state: the objects of one kind, with filtering and sorting. This module prints nothing.
 //!
-//! A row is a number of 4 bytes; values are read when they are asked for, so a table of two million partitions costs
-//! nothing until someone looks.
+//! A row is a 4-byte index and values are read on demand, so a table of two million partitions is cheap to create.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 

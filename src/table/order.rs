@@ -1,12 +1,12 @@
-//! Values as they are compared with each other.
+//! Ordering of values.
 
 use crate::kafka::secrets::REDACTED;
 use crate::model::{Form, Named, Value};
 use crate::text::java_cmp;
 use std::cmp::Ordering;
 
-/// A value with an order: numbers by size whatever they count, texts as Java orders them, lists element by element,
-/// null after all. Between values of different types it is arbitrary but fixed.
+/// A value with a total order: numbers by value regardless of unit, text in Java string order, lists lexicographically,
+/// and null last. The order between types is arbitrary but fixed.
 #[derive(Clone, Debug)]
 pub(super) struct Ordered(pub(super) Value);
 
@@ -30,11 +30,11 @@ impl PartialEq for Ordered {
 
 impl Eq for Ordered {}
 
-/// The same value made of numbers, texts, ids, times and lists of these only.
+/// Reduces secrets, named fields, ranges and endpoints to text so that they can be compared.
 pub(super) fn simple(value: Value, reveal: bool) -> Value {
     match value {
         Value::Secret(text) => Value::Text(if reveal { text } else { REDACTED.to_owned() }),
-        // Readable and JSON forms have none either.
+        // Text and JSON output also treat negative times as null.
         Value::Time(time) if time.0 < 0 => Value::Null,
         Value::List(all) => Value::List(all.into_iter().map(|value| simple(value, reveal)).collect()),
         Value::Fields(all) => {
@@ -51,8 +51,7 @@ pub(super) fn value_order(a: &Value, b: &Value) -> Ordering {
         return a.cmp(&b);
     }
     if let (Some(a), Some(b)) = (real(a), real(b)) {
-        // An integer and a fraction: 64-bit integers beyond 2^53 lose their last digits here. 0.0 and -0.0 are one
-        // number to whoever asks.
+        // At least one side is a float, so integers beyond 2^53 lose precision. Adding 0.0 makes -0.0 equal to 0.0.
         return (a + 0.0).total_cmp(&(b + 0.0));
     }
     match (a, b) {

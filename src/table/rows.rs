@@ -1,4 +1,4 @@
-//! A table: which rows there are, and the objects in them.
+//! Maps table rows to objects.
 
 use super::order;
 use crate::ids::Uuid;
@@ -7,7 +7,7 @@ use crate::model::{Derived, Field, Id, Kind, Object, Part, Value, ids};
 use std::ops::Range;
 use std::sync::Arc;
 
-/// A row, by its place in the order of its table: topics by name, brokers by id, ...
+/// A row index in the table's natural order: topics by name, brokers by id, ...
 pub type Row = u32;
 
 /// All objects of a kind in a state.
@@ -16,15 +16,15 @@ pub struct Table<'a> {
     kind: Kind,
     reveal: bool,
     derived: Derived<'a>,
-    /// All but partitions, of which there may be millions.
+    /// The id of each row. Unused for partitions, of which there can be millions.
     ids: Vec<Id>,
-    /// Of partitions their topics, each with its first row.
+    /// For a partition table, each topic with its first row.
     topics: Vec<(Row, &'a Arc<Topic>)>,
     len: Row,
 }
 
 impl<'a> Table<'a> {
-    /// The table of a kind. Values that are secrets can be read, sorted and filtered by only when `reveal` is set.
+    /// Creates the table for a kind. Secrets can be read, sorted and filtered only if `reveal` is set.
     pub fn new(state: &'a State, kind: Kind, reveal: bool) -> Self {
         let mut table = Self { kind, reveal, derived: Derived::of(state), ids: Vec::new(), topics: Vec::new(), len: 0 };
         if kind == Kind::Partition {
@@ -68,7 +68,6 @@ impl<'a> Table<'a> {
         found.map_or(0..0, |(first, topic)| *first..first.saturating_add(count(topic.partitions().len())))
     }
 
-    /// The row of an object.
     pub fn row_of(&self, id: &Id) -> Option<Row> {
         match id {
             Id::Partition(topic, number) => {
@@ -81,28 +80,27 @@ impl<'a> Table<'a> {
         }
     }
 
-    /// Looks at its rows.
     pub fn cursor(&self) -> Cursor<'_, 'a> {
         Cursor { table: self, object: None, topic: 0..0 }
     }
 
-    /// A value as it is compared, counted and searched: a secret as people see it, and what has parts as their texts.
+    /// A value normalized for comparing, counting and searching: secrets as displayed, and subfields as text.
     pub fn value(&self, field: &Field, object: &Object<'a>) -> Value {
         order::simple(field.value(object, Some(&self.derived)), self.reveal)
     }
 }
 
-/// Looks at one row after the other.
+/// Reads a table one row at a time.
 #[derive(Debug)]
 pub struct Cursor<'t, 'a> {
     table: &'t Table<'a>,
     object: Option<Object<'a>>,
-    /// The rows with the partitions of the topic at hand.
+    /// The rows of the current topic's partitions.
     topic: Range<Row>,
 }
 
 impl<'a> Cursor<'_, 'a> {
-    /// The object in a row. Partitions of one topic one after the other are quickest.
+    /// The object in a row. Fastest for consecutive partitions of the same topic.
     #[inline]
     pub fn at(&mut self, row: Row) -> Option<&Object<'a>> {
         if self.topic.contains(&row)
@@ -130,7 +128,7 @@ impl<'a> Cursor<'_, 'a> {
         self.table.derived.object(self.table.ids.get(row as usize)?.clone())
     }
 
-    /// The rows from one on, up to an end, that have much in common: the partitions of one topic.
+    /// The leading run of `rows` that are partitions of the same topic; a single row for other kinds.
     pub(super) fn alike(&mut self, rows: &Range<Row>) -> Range<Row> {
         let one = rows.start.saturating_add(1);
         let end = match self.at(rows.start) {
@@ -141,7 +139,7 @@ impl<'a> Cursor<'_, 'a> {
     }
 }
 
-/// A count of things that each take more than one byte of memory.
+/// Converts a length to a row count, saturating.
 fn count(n: usize) -> Row {
     Row::try_from(n).unwrap_or(Row::MAX)
 }

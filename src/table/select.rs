@@ -1,4 +1,4 @@
-//! Which rows of a table filters keep, their order by fields, and how many there are of each value; on all cores.
+//! Parallel filtering, sorting and counting of table rows.
 
 use super::filter::Filter;
 use super::order::{Ordered, value_order};
@@ -8,13 +8,13 @@ use rayon::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// Rows that one core looks at before it reports.
+/// The number of rows a thread processes between progress reports.
 const CHUNK: usize = 1 << 14;
 
-/// Called with the number of rows that are done since the last call; says whether to continue.
+/// A progress callback. Receives the number of rows done since the last call and returns whether to continue.
 pub type GoOn<'w> = &'w (dyn Fn(usize) -> bool + Sync);
 
-/// The rows among these that pass all filters, in their order; none when it was stopped.
+/// Returns the rows that pass all filters, in order, or `None` if cancelled.
 pub fn select(table: &Table<'_>, rows: Range<Row>, filters: &[Filter], go_on: GoOn<'_>) -> Option<Vec<Row>> {
     let end = rows.end.min(table.rows().end);
     let chunks: Vec<Row> = (rows.start..end).step_by(CHUNK).collect();
@@ -36,7 +36,7 @@ fn keep(table: &Table<'_>, mut rows: Range<Row>, filters: &[Filter]) -> Vec<Row>
     while !rows.is_empty() {
         let alike = cursor.alike(&rows);
         rows.start = alike.end;
-        // Much is the same for all partitions of a topic, and is tested once for all of them.
+        // Test topic-level conditions once for all partitions of the topic.
         match cursor.at(alike.start).and_then(|first| Filter::keep_alike(filters, table, first)) {
             Some(true) => kept.extend(alike),
             Some(false) => {}
@@ -49,11 +49,11 @@ fn keep(table: &Table<'_>, mut rows: Range<Row>, filters: &[Filter]) -> Vec<Row>
     kept
 }
 
-/// Puts rows into an order: the first field counts most, and each may be descending. Null comes last either way, and
-/// rows that are equal stay in their order. None when it was stopped.
+/// Stably sorts rows by (field, descending) pairs, most significant first. Nulls sort last in both directions. Returns
+/// `None` if cancelled.
 pub fn sort(table: &Table<'_>, mut rows: Vec<Row>, by: &[(&'static Field, bool)], go_on: GoOn<'_>) -> Option<Vec<Row>> {
     for &(field, descending) in by.iter().rev() {
-        // Numbers sort by themselves, all else by its place among the different values there are.
+        // Integers are their own sort keys. Other values use their rank among the distinct values.
         let values = match field.kind {
             Type::Number | Type::Size | Type::Time | Type::Bool => Vec::new(),
             _ => different(table, &rows, field, go_on)?,
@@ -81,7 +81,7 @@ pub fn sort(table: &Table<'_>, mut rows: Vec<Row>, by: &[(&'static Field, bool)]
             go_on(0).then_some(bounds)
         });
         let (least, most) = bounds.try_reduce(|| NOTHING, |a, b| Some((a.0.min(b.0), a.1.max(b.1))))?;
-        // Millions of rows take half the memory when their keys are near each other.
+        // Use 32-bit keys if the range allows it, which halves the memory.
         rows = if most.saturating_sub(least) < i64::from(u32::MAX) {
             let near = |key: i64| u32::try_from(key.saturating_sub(least)).unwrap_or(u32::MAX);
             sorted(&rows, &|rows| keys(rows).into_iter().map(|key| key.map_or(u32::MAX, near)).collect(), go_on)?
@@ -92,10 +92,10 @@ pub fn sort(table: &Table<'_>, mut rows: Vec<Row>, by: &[(&'static Field, bool)]
     Some(rows)
 }
 
-/// Bounds of no key at all.
+/// The (min, max) of an empty set of keys.
 const NOTHING: (i64, i64) = (i64::MAX, i64::MIN);
 
-/// Sorts rows by a key, and those of one key by their place.
+/// Sorts rows by key, breaking ties by position.
 fn sorted<K: Copy + Default + Ord + Send + Sync>(
     rows: &[Row],
     keys: &(dyn Fn(&[Row]) -> Vec<K> + Sync),
@@ -115,7 +115,7 @@ fn sorted<K: Copy + Default + Ord + Send + Sync>(
     Some(sorted)
 }
 
-/// A number as it sorts; none for what is no whole number.
+/// The sort key of an integer, boolean or time; `None` for other values.
 fn number(value: &Value) -> Option<i64> {
     match value {
         Value::Bool(yes) => Some((*yes).into()),
@@ -124,7 +124,7 @@ fn number(value: &Value) -> Option<i64> {
     }
 }
 
-/// The different values of a field, in their order.
+/// The distinct values of a field, sorted.
 fn different(table: &Table<'_>, rows: &[Row], field: &'static Field, go_on: GoOn<'_>) -> Option<Vec<Value>> {
     let all = rows.par_chunks(CHUNK).map(|chunk| {
         let mut cursor = table.cursor();
@@ -144,8 +144,8 @@ fn different(table: &Table<'_>, rows: &[Row], field: &'static Field, go_on: GoOn
     Some(all?.into_iter().map(|value| value.0).collect())
 }
 
-/// How many of the rows there are of each value of a field, the most frequent first. A row with a list counts once for
-/// each different element, and as null when the list is empty. None when it was stopped.
+/// Counts rows by field value, most frequent first. A list counts once per distinct element, or as null if empty.
+/// Returns `None` if cancelled.
 pub fn count(table: &Table<'_>, rows: &[Row], field: &'static Field, go_on: GoOn<'_>) -> Option<Vec<(Value, u64)>> {
     type Found = BTreeMap<Ordered, u64>;
     let add = |found: &mut Found, value: Value, more: u64| {
@@ -193,11 +193,11 @@ mod tests {
         State::read(Arc::new(log))
     }
 
-    /// What is found on all cores is what each row says by itself.
+    /// The parallel results match a row-by-row evaluation.
     #[test]
     fn rows_are_kept_and_sorted_by_their_values() {
         let usual = state("kafka-4.4.0-dynamic/controller-3001");
-        // Its epochs are so far apart that keys take more room.
+        // Its epochs are far enough apart to need 64-bit sort keys.
         let random = state("every-record");
         for (state, kind, filter, sort_by) in [
             (&random, Kind::Broker, "id >= 0", "epoch"),

@@ -1,4 +1,4 @@
-//! Sizes, counts and spans of time for people.
+//! Human-readable sizes, counts and durations.
 
 use std::fmt::{self, Write as _};
 
@@ -26,7 +26,7 @@ pub fn counted(count: impl fmt::Display, one: &str, many: &str) -> String {
     format!("{count} {}", if count == "1" { one } else { many })
 }
 
-/// `1, 2 and 3`; of many the first.
+/// Formats `1, 2 and 3`. Long lists end in `and N more`.
 pub fn listed<T: fmt::Display>(all: &[T]) -> String {
     const SHOWN: usize = 7;
     let named = |all: &[T]| all.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
@@ -52,7 +52,7 @@ impl fmt::Display for ByteSize {
         let mut size = bytes as f64;
         let mut unit = None;
         for next in ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"] {
-            // From 1023.95 on one digit would print 1024.0.
+            // With one decimal, 1023.95 and above would round to 1024.0.
             if size < if unit.is_none() { 1024.0 } else { 1023.95 } {
                 break;
             }
@@ -70,8 +70,8 @@ impl fmt::Display for ByteSize {
     }
 }
 
-/// A span of time in milliseconds by its two greatest units: `3d 4h`, `5m 6s`, `2s 250ms`; a unit of
-/// zero after the first is left out. A negative span has a minus before it.
+/// A duration in milliseconds, shown in its two largest units: `3d 4h`, `5m 6s`, `2s 250ms`. The second unit is omitted
+/// if zero. Negative durations get a minus sign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Span(pub i64);
 
@@ -97,8 +97,8 @@ impl fmt::Display for Span {
     }
 }
 
-/// A number in the unit that its setting is named for, as people read it: `7 days` for retention.ms, `1.0 GiB` for
-/// segment.bytes. Nothing where that says no more than the number.
+/// Formats a config value in the unit that its name implies: `7 days` for retention.ms, `1.0 GiB` for segment.bytes.
+/// Returns `None` if that adds no information.
 pub fn in_unit(setting: &str, number: &str) -> Option<String> {
     const UNITS: [(i64, &str, &str); 4] = [
         (86_400_000, "day", "days"),

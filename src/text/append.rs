@@ -1,18 +1,18 @@
-//! Text made of many small parts.
+//! Fast string building.
 
 use super::Rfc3339;
 use crate::ids::{Timestamp, Uuid};
 
-/// Adds to a text without the detour of `write!`, which is felt where there are millions of lines.
+/// Appends to a string without the overhead of `write!`, which matters over millions of lines.
 pub trait Append {
     fn add(&mut self, text: &str) -> &mut Self;
     fn number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self;
     fn id(&mut self, id: Uuid) -> &mut Self;
-    /// As [`Rfc3339`] has it.
+    /// Formats as [`Rfc3339`].
     fn time(&mut self, time: Timestamp) -> &mut Self;
 }
 
-/// A number from 0 to 2047, as most ids and epochs are, padded to four characters, and the count of its digits.
+/// Looks up a number from 0 to 2047 (most ids and epochs). Returns it padded to four characters, with its digit count.
 #[inline(always)]
 pub fn small_number(number: impl TryInto<usize>) -> Option<(&'static str, usize)> {
     const COUNT: usize = 2048;

@@ -27,9 +27,8 @@ impl fmt::Display for JavaDouble {
             return write!(f, "{size:?}");
         }
         let shortest = format!("{size:e}");
-        // Kafka: Double.toString never prints one digit alone, and of all texts of the shortest length
-        // (at least two digits) it takes the nearest, the even one of two equally near: 4.9E-324 and
-        // not 5.0E-324, 1.4978982117220732E15 for the number that ends in .25.
+        // Kafka: Double.toString prints at least two digits. Among the shortest representations it picks the nearest,
+        // ties to even: 4.9E-324 rather than 5.0E-324, and 1.4978982117220732E15 for the number that ends in .25.
         let digits = shortest.bytes().take_while(|b| *b != b'e').filter(u8::is_ascii_digit).count();
         let nearest = format!("{size:.*e}", digits.saturating_sub(1).max(1));
         let text = match nearest.parse::<f64>() {
@@ -45,8 +44,7 @@ impl fmt::Display for JavaDouble {
 mod tests {
     use super::*;
 
-    /// Bits and text by a real Java 17, over values where it prints the shortest digits; the head of
-    /// the file shows the program.
+    /// The fixture comes from Java 17, for values where it prints the shortest digits. Its header has the program.
     #[test]
     fn prints_as_java_does() {
         let mut seen = 0;

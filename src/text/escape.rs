@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::fmt::{self, Write as _};
 
-/// Text with everything that a terminal would act on, or a reader could not see, written out: `\n`,
-/// `\r`, `\t`, `\x1b` for other ASCII controls, `\u{202e}` for other control, bidirectional,
-/// zero-width and format characters, and `\\` for a backslash, so that no two texts look the same.
+/// Text with control and invisible characters escaped: `\n`, `\r`, `\t`, `\x1b` for other ASCII controls, and
+/// `\u{202e}` for other control, bidirectional, zero-width and format characters. A backslash becomes `\\`, so the
+/// output is unambiguous.
 #[derive(Clone, Copy, Debug)]
 pub struct Escaped<'a>(pub &'a str);
 
@@ -25,7 +25,7 @@ impl fmt::Display for Escaped<'_> {
                 Some('\r') => f.write_str("\\r")?,
                 Some('\t') => f.write_str("\\t")?,
                 Some(c) if c.is_ascii() => {
-                    // A text may be all of these, and write! takes ten times as long.
+                    // The input may be all control characters, and write! takes ten times as long.
                     let digit = |n| char::from_digit(n, 16).unwrap_or('0');
                     f.write_str("\\x")?;
                     f.write_char(digit(u32::from(c) >> 4))?;
@@ -52,10 +52,9 @@ pub fn escape(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// Whether there is nothing to look at closely: printable ASCII without a backslash, as nearly all names
-/// are.
+/// Fast check for printable ASCII without a backslash, which covers nearly all names.
 fn is_plain(text: &str) -> bool {
-    // Without a way out of the loop it takes many bytes at once.
+    // No early exit, so that the loop vectorizes.
     text.bytes().fold(true, |plain, byte| plain & matches!(byte, b' '..=b'~') & (byte != b'\\'))
 }
 
@@ -63,9 +62,8 @@ pub(super) fn needs_escape(c: char) -> bool {
     if c.is_ascii() { c == '\\' || c.is_ascii_control() } else { c.is_control() || is_unseen(c) }
 }
 
-/// Characters beyond ASCII that have no picture of their own: general category Cf, the line and
-/// paragraph separators, and the default-ignorable ones (fillers, variation selectors, tags).
-/// Unicode 16.
+/// Invisible non-ASCII characters in Unicode 16: general category Cf, the line and paragraph separators, and
+/// default-ignorable ones (fillers, variation selectors, tags).
 fn is_unseen(c: char) -> bool {
     matches!(c,
         '\u{ad}' | '\u{34f}'

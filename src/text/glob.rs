@@ -1,5 +1,5 @@
-//! Patterns of path components, as MetadataShell's `GlobComponent` reads them: `?` one character, `*` any
-//! run, `{a,b}` alternatives, `\` takes the next character as it is.
+//! Globs for path components, as in MetadataShell's `GlobComponent`: `?` matches one character, `*` any sequence,
+//! `{a,b}` alternatives, and `\` escapes the next character.
 
 /// A pattern for one component.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,8 +14,8 @@ enum Part {
 }
 
 impl Pattern {
-    /// Reads a component; none when it has no wildcard and so is a plain name. A group that is nested or
-    /// does not close makes the whole component plain.
+    /// Parses a component. Returns `None` for a literal name: one without wildcards, or with a nested or unclosed
+    /// group.
     pub fn new(component: &str) -> Option<Self> {
         let mut parts = Vec::new();
         let mut group: Option<Vec<Vec<Part>>> = None;
@@ -52,7 +52,7 @@ impl Pattern {
         (wild && group.is_none()).then_some(Self(parts))
     }
 
-    /// Whether a name is of this pattern, as a whole.
+    /// Whether the entire name matches.
     pub fn matches(&self, name: &str) -> bool {
         let name: Vec<char> = name.chars().collect();
         let mut ends = vec![false; name.len().saturating_add(1)];
@@ -63,8 +63,8 @@ impl Pattern {
     }
 }
 
-/// The places in a name that parts can end at, from the places that those before them can end at:
-/// linear for each part, so no pattern takes exponential time.
+/// Advances the set of possible match positions through `parts`. Each part takes linear time, so no pattern is
+/// exponential.
 fn reach(parts: &[Part], mut ends: Vec<bool>, name: &[char]) -> Vec<bool> {
     for part in parts {
         ends = match part {

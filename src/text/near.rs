@@ -1,6 +1,6 @@
-//! How near two names relate to each other, to tell what a name that leads nowhere may have meant.
+//! Name similarity, for "did you mean" suggestions.
 
-/// How many letters two names differ by, case aside; nothing when they have little in common.
+/// The case-insensitive edit distance; `None` if the names are too different.
 pub fn distance(a: &str, b: &str) -> Option<usize> {
     const LONGEST: usize = 64;
     let letters = |text: &str| text.to_lowercase().chars().take(LONGEST).collect::<String>();
@@ -10,7 +10,7 @@ pub fn distance(a: &str, b: &str) -> Option<usize> {
     if long.abs_diff(short) > most {
         return None;
     }
-    // Two neighbours that changed places are one mistake of the fingers.
+    // Swapping adjacent characters counts as one typo.
     Some(strsim::osa_distance(&a, &b)).filter(|distance| *distance <= most)
 }
 

@@ -6,7 +6,7 @@ use std::cmp::Ordering;
 /// names. It differs from the order of code points only between the characters from U+E000 to U+FFFF
 /// and those above, which Java writes as surrogates below them.
 pub fn java_cmp(a: &str, b: &str) -> Ordering {
-    // Names that are sorted often begin alike: eight bytes at a time are skipped.
+    // Names often share a prefix, so skip it eight bytes at a time.
     let [(eights, _), (others, _)] = [a, b].map(|text| text.as_bytes().as_chunks::<8>());
     let same = eights.iter().zip(others).take_while(|(x, y)| x == y);
     let same = same.count();
@@ -22,12 +22,12 @@ pub fn java_cmp(a: &str, b: &str) -> Ordering {
     }
 }
 
-/// A key by which numbers sort as their texts do: 10 before 2.
+/// A key that sorts numbers like their decimal strings: 10 before 2.
 pub fn decimal_key(number: i32) -> (bool, u64, u32) {
     const DIGITS: u32 = i32::MAX.ilog10();
     let size = u64::from(number.unsigned_abs());
     let more = size.checked_ilog10().unwrap_or(0);
-    // As many digits for all, then the shorter one first.
+    // Pad with zeros to the same length; on a tie, the shorter number sorts first.
     (number >= 0, size.saturating_mul(10u64.pow(DIGITS.saturating_sub(more))), more)
 }
 

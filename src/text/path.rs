@@ -1,12 +1,11 @@
-//! Paths of nodes as text: components joined by `/`, a component in double quotes where it would not be
-//! read back as itself.
+//! Tree paths as text: components joined by `/`, double-quoted where needed to round-trip.
 
 use super::escape;
 use std::borrow::Cow;
 
-/// A component as it is in a path. Quoted when it is empty, is `.` or `..`, has a slash, begins
-/// with a quote, or holds characters that cannot be seen; inside quotes a quote or backslash has a
-/// backslash before it, and what cannot be seen is written as [`crate::text::Escaped`] writes it.
+/// Quotes a component if it is empty, is `.` or `..`, contains a slash or invisible characters, or starts with a quote.
+/// Inside quotes, quotes and backslashes are backslash-escaped, and invisible characters are written as by
+/// [`crate::text::Escaped`].
 pub fn quote(name: &str) -> Cow<'_, str> {
     let seen = |part| matches!(escape(part), Cow::Borrowed(_));
     let plain = !name.is_empty()
@@ -30,17 +29,17 @@ pub fn push(path: &mut String, name: &str) {
     path.push_str(&quote(name));
 }
 
-/// A component of a path that was typed.
+/// A component of a user-entered path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Component {
-    /// In quotes: this very name.
+    /// Quoted: a literal name.
     Exact(String),
-    /// As typed: a name, or a pattern when no child has it as its name.
+    /// Unquoted: a name, or a pattern if no child has that name.
     Typed(String),
 }
 
-/// Splits a path at slashes outside quotes. Empty components and `.` go, `..` takes the one before it
-/// with it and never leaves the root, as in MetadataShell (`CommandUtils.stripDotPathComponents`).
+/// Splits a path at unquoted slashes. Empty components and `.` are dropped, and `..` removes the previous component but
+/// stops at the root, as in MetadataShell (`CommandUtils.stripDotPathComponents`).
 pub fn split(path: &str) -> Vec<Component> {
     let mut components = Vec::new();
     let mut rest = path;
@@ -86,7 +85,7 @@ fn quoted(text: &str) -> Option<(String, &str)> {
     None
 }
 
-/// The character that an escape represents, its backslash already taken.
+/// Parses an escape sequence after its backslash.
 fn unescaped(chars: &mut std::str::CharIndices<'_>) -> Option<char> {
     let mut digits = String::new();
     match chars.next()?.1 {

@@ -1,12 +1,12 @@
-//! The syntax of Java's properties files, which `meta.properties` and `server.properties` have.
+//! Parses Java properties files, such as `meta.properties` and `server.properties`.
 
 use std::collections::BTreeMap;
 
-/// Reads a properties file: comments, `=`, `:` or white space between key and value, lines joined by a
-/// backslash at their end, escapes. The last of several values of a key counts.
+/// Parses properties, with comments, escapes, backslash continuations, and `=`, `:` or whitespace as the separator. The
+/// last value of a repeated key wins.
 ///
 /// # Errors
-/// When an escape does not read; in words.
+/// When an escape is invalid.
 // Java: Properties.load.
 pub fn properties(text: &str) -> Result<BTreeMap<String, String>, String> {
     let mut all = BTreeMap::new();
@@ -18,7 +18,7 @@ pub fn properties(text: &str) -> Result<BTreeMap<String, String>, String> {
         }
         while line.chars().rev().take_while(|c| *c == '\\').count() & 1 == 1 {
             line.pop();
-            // A carriage return before the line feed makes an empty line of its own.
+            // Splitting CRLF yields an extra empty line.
             let next = lines.find(|next| !next.is_empty()).unwrap_or_default();
             line.push_str(next.trim_start());
         }
@@ -31,7 +31,7 @@ pub fn properties(text: &str) -> Result<BTreeMap<String, String>, String> {
     Ok(all)
 }
 
-/// Unescapes up to an end that is not escaped.
+/// Unescapes up to the first unescaped terminator.
 fn word(text: &str, ends: impl Fn(char) -> bool) -> Result<(String, &str), String> {
     let mut out = Vec::new();
     let mut chars = text.chars();

@@ -2,13 +2,13 @@
 
 use std::fmt;
 
-/// A name in double quotes, as it is in a sentence. Of one that is longer than any name that Kafka
-/// accepts only the beginning is given: a record may have 32,767 bytes of it, and a log thousands of those.
+/// A double-quoted name for use in a sentence. Names longer than Kafka accepts are truncated, since a log may contain
+/// thousands of 32,767-byte names.
 #[derive(Clone, Copy, Debug)]
 pub struct Quoted<'a>(pub &'a str);
 
 impl Quoted<'_> {
-    /// Characters at most. A topic's name has 249.
+    /// The maximum number of characters shown. Topic names have at most 249.
     const LONGEST: usize = 250;
 }
 

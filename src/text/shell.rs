@@ -1,18 +1,18 @@
-//! Words of a command line.
+//! Shell quoting.
 
 use super::escape::{Escaped, needs_escape};
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
-/// A word as bash reads it back, byte for byte: nothing in it is expanded, and nothing in it acts on a
-/// terminal. It must have no NUL, which no argument can hold.
+/// Quotes a word so that bash reads it back byte for byte, with no expansion and no raw terminal controls. It must not
+/// contain NUL, which no argument can.
 pub fn shell_word(word: &str) -> Cow<'_, str> {
     let plain = |b: u8| b.is_ascii_alphanumeric() || b"_@%+=:,./-".contains(&b);
     if !word.is_empty() && word.bytes().all(plain) {
         return Cow::Borrowed(word);
     }
     if !word.contains(|c| c != '\\' && needs_escape(c)) {
-        // Double quotes where they do: a page writes each backslash twice.
+        // Prefer double quotes to escaping an apostrophe, since page output doubles each backslash.
         return Cow::Owned(match word.contains('\'') && !word.contains(['"', '$', '`', '\\', '!']) {
             true => format!("\"{word}\""),
             false => format!("'{}'", word.replace('\'', "'\\''")),
@@ -39,7 +39,7 @@ pub fn shell_word(word: &str) -> Cow<'_, str> {
     Cow::Owned(out)
 }
 
-/// A line of a script that the shell skips: nothing in it ends the line.
+/// Formats a shell comment, escaped so that it stays on one line.
 pub fn shell_comment(text: &str) -> String {
     format!("# {}", Escaped(text))
 }

@@ -1,4 +1,4 @@
-//! Points in time as people write them beside a log: by the clock of the log, in UTC.
+//! Parses user-entered times, in UTC and relative to the log's clock.
 
 use super::parse_time;
 use crate::ids::Timestamp;
@@ -9,7 +9,7 @@ const MINUTE: i64 = 60 * SECOND;
 const HOUR: i64 = 60 * MINUTE;
 const DAY: i64 = 24 * HOUR;
 
-/// Text that no point in time was found in.
+/// Text that is not a valid time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoMoment;
 
@@ -58,7 +58,7 @@ impl std::str::FromStr for TypedTime {
 }
 
 impl TypedTime {
-    /// The time that is meant at `here`, in a log that ends at `last`. A time of day past the end means the day before.
+    /// Resolves relative to `here`, in a log that ends at `last`. A time of day past the end means the day before.
     pub fn resolve(self, here: Timestamp, last: Timestamp) -> Timestamp {
         let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY));
         Timestamp(match self {
@@ -127,7 +127,7 @@ mod tests {
             ("2026-01-01 14:00", "2026-01-01T14:00:00Z"),
             ("2026-01-01T14:00:05.25", "2026-01-01T14:00:05.250Z"),
             ("12:00", "2026-03-02T12:00:00Z"),
-            // the log has not come to it today
+            // past the end of the log, so the day before
             ("14:00", "2026-03-01T14:00:00Z"),
             ("9:05", "2026-03-02T09:05:00Z"),
             ("yesterday 14:00", "2026-03-01T14:00:00Z"),

@@ -1,18 +1,18 @@
-//! Columns of a terminal. Escape text before measuring it: controls have no width to speak of.
+//! Terminal column widths. Escape text before measuring it: control characters have no defined width.
 
 use std::fmt::{self, Write as _};
 use unicode_width::UnicodeWidthStr as _;
 
 /// How many terminal columns a text takes.
 pub fn display_width(text: &str) -> usize {
-    // Nearly all names are plain, and whole trees of them are laid out.
+    // Fast path: nearly all names are printable ASCII, and whole trees of them are measured.
     if text.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
         return text.len();
     }
     text.width()
 }
 
-/// A text with blanks after it up to a width in columns; a longer text stays whole.
+/// Text padded with trailing spaces to a column width. Longer text is not truncated.
 #[derive(Clone, Copy, Debug)]
 pub struct PadRight<'a>(pub &'a str, pub usize);
 
@@ -23,7 +23,7 @@ impl fmt::Display for PadRight<'_> {
     }
 }
 
-/// A text with blanks before it, for numbers.
+/// Text padded with leading spaces, for numbers.
 #[derive(Clone, Copy, Debug)]
 pub struct PadLeft<'a>(pub &'a str, pub usize);
 

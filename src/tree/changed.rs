@@ -1,4 +1,4 @@
-//! The nodes that changes are seen at.
+//! Maps changes to the tree nodes they affect.
 
 use super::{Node, TopicsBy, Tree};
 use crate::image::Change;
@@ -7,7 +7,7 @@ use crate::source::RecordRef;
 use std::collections::HashSet;
 
 impl Tree<'_> {
-    /// The nodes that some changes made, changed or removed, with all directories above them but the root.
+    /// The nodes that were created, changed or removed, and all their ancestors except the root.
     pub fn changed(&self, all: &[(RecordRef, Change)]) -> HashSet<Node> {
         let mut seen = HashSet::new();
         let records = self.state.image().records();
@@ -19,7 +19,7 @@ impl Tree<'_> {
                 for mut node in places(change.id) {
                     while node != Node::Root {
                         let above = self.parent(&node);
-                        // What is above one that is known is known as well.
+                        // If a node is already in the set, so are its ancestors.
                         if !seen.insert(node) {
                             break;
                         }
@@ -32,7 +32,7 @@ impl Tree<'_> {
     }
 }
 
-/// All places that an object may have in the tree.
+/// All nodes at which an object can appear.
 fn places(id: Id) -> Vec<Node> {
     let both = [TopicsBy::Name, TopicsBy::Id];
     match id {

@@ -1,4 +1,4 @@
-//! Kafka's own texts of nodes: the Java `toString` forms that MetadataShell prints, of 4.2 and later.
+//! Kafka's text for each node: the Java `toString` forms that MetadataShell prints in 4.2 and later.
 
 use super::{Node, Tree};
 use crate::ids::Uuid;
@@ -12,8 +12,8 @@ use std::collections::BTreeMap;
 use std::fmt::{Display, Write as _};
 
 impl Tree<'_> {
-    /// What MetadataShell prints of a leaf under `/image`, without the final newline; none for
-    /// directories and for nodes that Kafka's tree does not have.
+    /// The text MetadataShell prints for a leaf under `/image`, without the final newline. `None` for directories and
+    /// nodes outside Kafka's tree.
     pub fn kafka_text(&self, node: &Node) -> Option<String> {
         let id = match node {
             Node::TopicField(_, _, field) => return Some(self.object(node)?.get(field)?.inline()),
@@ -89,7 +89,7 @@ impl Tree<'_> {
                 secret(Hex(r.salt).to_string()),
                 secret(Hex(r.stored_key).to_string()),
                 secret(Hex(r.server_key).to_string()),
-                // Kafka: the redacted form hides the iterations too; they are no secret.
+                // Kafka: the redacted form also hides the iterations, but they are not secret.
                 r.iterations,
             ),
             // Kafka: TokenInformation and DelegationTokenData print these unbalanced parentheses.
@@ -158,7 +158,7 @@ fn spaced<'a>(items: impl Iterator<Item = Text<'a>>) -> String {
     items.map(|item| item.to_str().into_owned()).collect::<Vec<_>>().join(" ")
 }
 
-// Kafka: listeners and features are maps, so the last of one name counts; printed in Java string order.
+// Kafka: listeners and features are maps, so the last duplicate wins. They print in Java string order.
 fn sorted<'a, V>(items: impl Iterator<Item = (Text<'a>, V)>) -> Vec<(String, V)> {
     let mut by_name = BTreeMap::new();
     for (name, value) in items {

@@ -1,4 +1,4 @@
-//! Kafka's tree as a line a node, for comparing with Kafka itself.
+//! Kafka's tree with one line per node, for comparison with Kafka itself.
 
 use super::{Node, Tree, is_known_mechanism, names};
 use crate::record::json::add_string;
@@ -16,7 +16,7 @@ pub struct KafkaLine {
     pub text: Option<String>,
 }
 
-/// The line as JSON, escaped as Kafka's JSON writer escapes.
+/// Formats the line as JSON, with the same escaping as Kafka's JSON writer.
 impl fmt::Display for KafkaLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut line = String::from("{\"path\":");
@@ -30,11 +30,11 @@ impl fmt::Display for KafkaLine {
 }
 
 impl Tree<'_> {
-    /// Hands every node of Kafka's tree to `line`, parents first. Paths are Kafka's: nothing in them is
-    /// quoted, and what Kafka lists without being able to look it up is left out, as it leaves it out.
+    /// Calls `line` for every node of Kafka's tree, parents first. As in Kafka, paths are unquoted and names that are
+    /// listed but do not resolve are skipped.
     ///
     /// # Errors
-    /// Whatever `line` returns.
+    /// Returns the first error from `line`.
     pub fn kafka_lines<E>(&self, line: &mut impl FnMut(KafkaLine) -> Result<(), E>) -> Result<(), E> {
         self.kafka_node(String::new(), &Node::Image, line)
     }
@@ -63,8 +63,8 @@ impl Tree<'_> {
         let named =
             |nodes: Vec<super::Child>| nodes.into_iter().map(|child| (child.name, child.node)).collect::<Vec<_>>();
         match node {
-            // Kafka: a listed name leads to the entity without default parts, which may be another one,
-            // listed itself, or none.
+            // Kafka: a listed name resolves to the entity without its default parts. That may be a different entity,
+            // which is listed too, or may not exist.
             Node::Quotas => {
                 let quotas = self.state().image().quotas();
                 let mut list: Vec<(String, Node)> = quotas

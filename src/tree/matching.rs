@@ -1,21 +1,21 @@
-//! Children by the beginning of their names, for completion: of a hundred thousand topics only those that
-//! match are looked at twice, and only those that are shown are sorted.
+//! Prefix search over child names, for completion. Only the matches that are shown get sorted, so it scales to a
+//! hundred thousand topics.
 
 use super::{Node, TopicsBy, Tree, topic_fields};
 use crate::text::java_cmp;
 use std::fmt::Write as _;
 
-/// Names with the same beginning.
+/// The names that match a prefix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Matching<T> {
-    /// The first of them in Java string order, at most as many as were asked for.
+    /// The first matches in Java string order, up to the requested limit.
     pub first: Vec<(String, T)>,
-    /// How many there are.
+    /// The total number of matches.
     pub total: usize,
-    /// The longest beginning that all of them have; empty when there is none.
+    /// The longest common prefix of all matches.
     pub common: String,
     most: usize,
-    /// The last of those that are kept, once there are as many as were asked for.
+    /// The greatest name retained, once the limit is reached.
     last: Option<String>,
 }
 
@@ -34,7 +34,7 @@ impl<T> Matching<T> {
             self.common.truncate(length);
         }
         self.total = self.total.saturating_add(1);
-        // Most of many names are behind all that are kept, and cost this one comparison.
+        // In a long list most names sort after all retained ones, and cost only this comparison.
         let behind = |last: &String| java_cmp(last, name).is_le();
         if self.last.as_ref().is_some_and(behind) {
             return;
@@ -65,8 +65,7 @@ impl<T> Matching<T> {
 }
 
 impl Tree<'_> {
-    /// The children of a directory whose names begin with a prefix: the first `most` of them, each
-    /// with whether it is a directory.
+    /// The first `most` children whose names start with `prefix`. The flag marks directories.
     pub fn matching(&self, node: &Node, prefix: &str, most: usize) -> Matching<bool> {
         let mut matching = Matching::new(most);
         let mut take = |name: &str, directory: &dyn Fn() -> bool| {

@@ -1,7 +1,7 @@
-//! The tree over a state: under `/image` Kafka's, with the same names and nesting, and ours beside it.
+//! A tree view of a state. `/image` mirrors Kafka's names and nesting; the other top-level directories are ours.
 //!
-//! Directories are listed here, and the objects in them are those of [`model`](crate::model). Children are made when
-//! asked for: a tree of two million partitions costs nothing until someone looks.
+//! This module defines the directories, and [`model`](crate::model) the objects in them. Children are created on
+//! demand, so two million partitions cost nothing until they are listed.
 
 mod changed;
 mod kafka;
@@ -37,21 +37,21 @@ pub enum Secrets {
     Revealed,
 }
 
-/// The tree over a state.
+/// A tree view of a state.
 #[derive(Clone, Copy, Debug)]
 pub struct Tree<'a> {
     state: &'a State,
     secrets: Secrets,
 }
 
-/// A child with its name. The name is raw: whoever prints escapes it.
+/// A child node and its unescaped name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Child {
     pub name: String,
     pub node: Node,
 }
 
-/// What is always there: the directory, the name in it, and the node.
+/// The nodes that always exist, as (parent, name, node).
 static FIXED: &[(Node, &str, Node)] = {
     use Node as N;
     &[
@@ -99,8 +99,8 @@ impl<'a> Tree<'a> {
         self.secrets == Secrets::Revealed
     }
 
-    /// The children of a directory, in Java string order of their names as MetadataShell lists them. The root has
-    /// Kafka's tree first, and what is only numbered stays in its order.
+    /// The children of a directory, sorted by name in Java string order as in MetadataShell. The root lists `image`
+    /// first, and problems, transactions and epoch leaders stay in numeric order.
     pub fn children(&self, node: &Node) -> Vec<Child> {
         let mut children: Vec<Child> = self.listed(node).into_iter().map(|node| self.named(node)).collect();
         if !matches!(node, Node::Root | Node::Objects(Kind::Problem | Kind::Transaction | Kind::EpochLeader)) {
@@ -122,10 +122,10 @@ impl<'a> Tree<'a> {
                 let fixed = FIXED.iter().filter(|(at, ..)| at == node).map(|(.., child)| child.clone());
                 fixed.chain([N::Object(Id::Feature(KRAFT_VERSION.into()))]).collect()
             }
-            // kraft.version is with the quorum.
+            // The filter drops kraft.version, which is listed under /quorum.
             N::Objects(kind) => objects(*kind).filter(|child| self.parent(child) == *node).collect(),
             N::TopicsBy(by @ TopicsBy::Id) => image.topics().iter().map(|topic| N::Topic(*by, topic.id())).collect(),
-            // They are in order already, which is then found at once.
+            // Already in order, which makes the later sort cheap.
             N::TopicsBy(by @ TopicsBy::Name) => {
                 let named = image.topics().by_order().filter(|topic| image.topics().is_named(topic));
                 named.map(|topic| N::Topic(*by, topic.id())).collect()
@@ -171,8 +171,8 @@ impl<'a> Tree<'a> {
         }
     }
 
-    /// The child of a name, also one that resolves without being listed: `finalized_X` of any feature, and numbers as
-    /// Java's `Integer.valueOf` reads them (`+1`, `01`).
+    /// Looks up a child by name. Also resolves unlisted names: `finalized_X` for any feature, and numbers that Java's
+    /// `Integer.valueOf` accepts (`+1`, `01`).
     pub fn child(&self, node: &Node, name: &str) -> Option<Node> {
         use Node as N;
         let topics = self.state.image().topics();
@@ -180,7 +180,7 @@ impl<'a> Tree<'a> {
         let object = match node {
             N::Objects(Kind::Feature) => match name.strip_prefix("finalized_") {
                 Some(feature) => Id::Feature(feature.into()),
-                // What people know it by from everywhere else.
+                // Accept both Kafka's node name and the plain feature name.
                 None if name == "metadataVersion" => Id::Feature(METADATA_VERSION.into()),
                 None => {
                     return self.listed(node).into_iter().find(|child| *child == N::Object(Id::Feature(name.into())));
@@ -212,7 +212,7 @@ impl<'a> Tree<'a> {
         find(self.state, &object).is_some().then_some(N::Object(object))
     }
 
-    /// The last component of a node's path. Raw.
+    /// The last component of a node's path, unescaped.
     pub fn name(&self, node: &Node) -> String {
         let log = self.state.image().log();
         let of_file = |path: &Path| path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
@@ -239,7 +239,7 @@ impl<'a> Tree<'a> {
         }
     }
 
-    /// The directory that a node is in; the root is its own.
+    /// The parent directory. The root is its own parent.
     pub fn parent(&self, node: &Node) -> Node {
         use Node as N;
         match node {
@@ -267,7 +267,7 @@ impl<'a> Tree<'a> {
         }
     }
 
-    /// The node of an object: that of a topic by its name, where that leads to it.
+    /// The node of an object. Topics are addressed by name if the name resolves to them.
     pub fn node(&self, id: Id) -> Node {
         let by = |id: Uuid| {
             let topics = self.state.image().topics();
@@ -281,7 +281,7 @@ impl<'a> Tree<'a> {
         }
     }
 
-    /// The path of a node, quoted where needed so that [`Tree::find`] leads back to it.
+    /// The path of a node, quoted where needed so that [`Tree::find`] resolves it.
     pub fn path(&self, node: &Node) -> String {
         let mut names = Vec::new();
         let mut at = node.clone();
@@ -296,7 +296,7 @@ impl<'a> Tree<'a> {
         path
     }
 
-    /// The nodes that a path leads to, in listed order; several only when it has wildcards.
+    /// The nodes that match a path, in listing order. Only wildcards can match more than one.
     pub fn find(&self, path: &str) -> Vec<Node> {
         let mut found = vec![Node::Root];
         for component in split(path) {
@@ -320,18 +320,18 @@ impl<'a> Tree<'a> {
         found
     }
 
-    /// The object that a node is or describes.
+    /// The object that the node represents or belongs to.
     pub fn object(&self, node: &Node) -> Option<Object<'a>> {
         Object::of(self.state, node.object()?)
     }
 
-    /// The record that a node was last set by.
+    /// The record that last set a node.
     pub fn record(&self, node: &Node) -> Option<RecordRef> {
         self.object(node)?.set_by()
     }
 
-    /// What is known of a node: the fields of an object, or what is set for a resource, an entity or a broker. Empty
-    /// for other directories. Secrets are in it; whoever prints masks them.
+    /// The fields of an object, or the settings of a resource, entity or broker. Empty for other directories. Secrets
+    /// are included, and masked on output unless the tree reveals them.
     pub fn fields(&self, node: &Node, derived: &Derived<'a>) -> Fields {
         let fields = match node {
             Node::Version => Fields::new().with("version", env!("CARGO_PKG_VERSION")),
@@ -351,8 +351,8 @@ impl<'a> Tree<'a> {
     }
 }
 
-/// The fields that are nodes below a topic, by their names in Kafka's tree and in ours.
-// Kafka: TopicImageNode; the last two from 4.5 on.
+/// The topic fields that appear as child nodes, named as in Kafka's tree.
+// Kafka: TopicImageNode; the mirror fields exist from 4.5 on.
 pub fn topic_fields(topic: &Topic) -> &'static [&'static str] {
     let all = &["id", "mirrorDesiredState", "mirrorName", "name"];
     if topic.mirror().is_some() { all } else { &["id", "name"] }

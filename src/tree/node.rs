@@ -1,19 +1,19 @@
-//! The nodes: what each represents.
+//! The node types of the tree.
 
 use crate::ids::Uuid;
 use crate::image::{Entity, Resource};
 use crate::model::{Id, Kind};
 
-/// The two ways to topics.
+/// The two ways to address a topic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum TopicsBy {
     /// `/image/topics/byId`: every topic.
     Id,
-    /// `/image/topics/byName`: the topics that names lead to.
+    /// `/image/topics/byName`: the topics reachable by name.
     Name,
 }
 
-/// A node of the tree: a small key, valid for as long as the state that it was asked of.
+/// A tree node: a small key, valid only for the state it came from.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Node {
     Root,
@@ -25,7 +25,7 @@ pub enum Node {
     Topics,
     TopicsBy(TopicsBy),
     Topic(TopicsBy, Uuid),
-    /// A field of a topic that Kafka's tree has as a node of its own.
+    /// A topic field that is a separate node in Kafka's tree.
     TopicField(TopicsBy, Uuid, &'static str),
     Partition(TopicsBy, Uuid, i32),
     Configs,
@@ -42,11 +42,11 @@ pub enum Node {
     /// `/local`: this program.
     Local,
     Version,
-    /// `/quorum`: what control records say.
+    /// `/quorum`: the state from control records.
     Quorum,
     StaticConfigs,
     BrokerStaticConfigs(i32),
-    /// `/decommissioned`: the controllers that were.
+    /// `/decommissioned`: decommissioned controllers.
     Decommissioned,
     DecommissionedController(i32),
     /// An object that has one place in the tree.
@@ -54,7 +54,7 @@ pub enum Node {
 }
 
 impl Node {
-    /// The object that it is or describes.
+    /// The object that the node represents or belongs to.
     pub fn object(&self) -> Option<Id> {
         match self {
             Self::Topic(_, id) | Self::TopicField(_, id, _) => Some(Id::Topic(*id)),
@@ -81,7 +81,7 @@ impl Node {
         })
     }
 
-    /// Whether it has children. A directory may be empty.
+    /// Whether the node can have children. A directory may be empty.
     pub fn is_directory(&self) -> bool {
         !matches!(
             self,

@@ -1,4 +1,4 @@
-//! What is beside a name at a glance: how many there are, and a sign where something needs eyes.
+//! Short annotations shown next to node names: counts, and a status sign if something needs attention.
 
 use super::{Node, TopicsBy, Tree};
 use crate::image::Standing;
@@ -9,7 +9,7 @@ use crate::problem::Severity;
 use crate::text::{ByteSize, Thousands};
 use std::borrow::Cow;
 
-/// How much something needs eyes.
+/// A status indicator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sign {
     Good,
@@ -29,7 +29,7 @@ impl Sign {
     }
 }
 
-/// A sign and words. The words are raw.
+/// An optional sign and unescaped text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Note {
     pub sign: Option<Sign>,
@@ -45,7 +45,7 @@ impl Note {
         Self { sign: Some(sign), words: words.into() }
     }
 
-    /// A count, and how many of them need eyes.
+    /// A total, and how many of those need attention.
     fn count(all: usize, some: usize, sign: Sign, what: &str) -> Self {
         match some {
             0 => Self::plain(thousands(all)),
@@ -54,7 +54,7 @@ impl Note {
     }
 }
 
-/// Kafka's name of a metadata.version level, the number for one that is not known.
+/// Kafka's name for a metadata.version level, or the number if the level is unknown.
 pub fn level_name(level: i16) -> Cow<'static, str> {
     levels::level(level).map_or_else(|| level.to_string().into(), |known| known.name.into())
 }
@@ -64,7 +64,7 @@ fn thousands(n: usize) -> String {
 }
 
 impl Tree<'_> {
-    /// What is to be seen of a node at a glance.
+    /// A short summary of a node.
     pub fn note(&self, node: &Node) -> Note {
         let state = self.state;
         let image = state.image();
@@ -201,7 +201,7 @@ impl Tree<'_> {
             _ => {
                 let value = ["value", "nextProducerId", "state"].iter().find_map(|field| object.get(field));
                 match value.map(|value| if self.reveals() { value.revealed() } else { value }) {
-                    // Null and empty are two things.
+                    // Distinguish an empty string from null.
                     Some(Value::Text(text)) if text.is_empty() => Note::plain("\"\""),
                     Some(value) => Note::plain(value.inline()),
                     None => Note::default(),
@@ -211,7 +211,7 @@ impl Tree<'_> {
     }
 }
 
-/// A count, and how many partitions have no leader or too few replicas in sync.
+/// A total, and the number of offline or else under-replicated partitions.
 fn replicas(all: usize, sums: PartitionSums) -> Note {
     match sums.offline {
         0 => Note::count(all, sums.under_replicated, Sign::Warning, "under-replicated"),

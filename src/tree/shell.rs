@@ -1,5 +1,5 @@
-//! The tree as kafka-metadata-shell 4.3.1 has it of one file: `image` and `local`, Kafka's names, what
-//! that release reads and nothing else.
+//! Emulates the tree that kafka-metadata-shell 4.3.1 builds from one file: only `image` and `local`, with Kafka's names
+//! and only the records that release can read.
 
 use super::{Matching, Node, Pattern, Tree, is_known_mechanism, names};
 use crate::image::{METADATA_VERSION, Provenance, State};
@@ -12,7 +12,7 @@ use crate::record::{self, MetadataRecord, Reading};
 use crate::text::java_cmp;
 use std::sync::Arc;
 
-/// The release that is followed: the newest of which the shell was published.
+/// The emulated release: the newest with a published shell.
 const RELEASE: Release = Release::new(4, 3);
 
 #[derive(Clone, Copy, Debug)]
@@ -21,21 +21,20 @@ pub struct ShellTree<'a> {
     provenance: Provenance,
 }
 
-/// What a name of the shell's tree represents.
+/// A node in the shell's tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ShellNode {
-    /// A node that ours has too.
+    /// A node that also exists in our tree.
     Node(Node),
     /// `/local/commitId`.
     CommitId,
-    /// A name that Kafka lists and cannot look up. Its shell stops at some of these.
+    /// A name that Kafka lists but cannot resolve. Its shell fails on some of these.
     Unreachable,
 }
 
 /// A node and the components that led to it, as they were typed or listed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShellPlace {
-    /// The components.
     pub path: Vec<String>,
     pub node: ShellNode,
 }
@@ -47,8 +46,8 @@ impl ShellPlace {
     }
 }
 
-/// Reads a file as the shell does: without the records that 4.3.1 cannot read, the config keys that it
-/// drops, and the levels that it does not know.
+/// Reads a file as the 4.3.1 shell does, skipping records it cannot read, config keys it drops and levels it does not
+/// know.
 pub fn read_as_shell(log: Arc<Log>) -> State {
     State::read_taking(log, |reading| is_read(reading) && applies(&reading.record))
 }
@@ -68,7 +67,7 @@ fn applies(record: &MetadataRecord<'_>) -> bool {
             let resource = codes::ConfigResourceType(r.resource_type);
             configs::kept_on_replay_of(RELEASE, resource, &r.name.to_str())
         }
-        // Kafka: MetadataVersion.fromFeatureLevel refuses what is no level of its release.
+        // Kafka: MetadataVersion.fromFeatureLevel rejects levels that the release does not define.
         MetadataRecord::FeatureLevel(r) if r.name == METADATA_VERSION => {
             r.feature_level >= levels::lowest(RELEASE)
                 && levels::first_known(r.feature_level).is_some_and(|first| first <= RELEASE)
@@ -77,8 +76,8 @@ fn applies(record: &MetadataRecord<'_>) -> bool {
     }
 }
 
-// Kafka: SnapshotFileReader hands the records of each batch over as if they were committed to a log, and
-// Batch.data counts those that could be read.
+// Kafka: SnapshotFileReader delivers each batch as if it were committed to a log, and Batch.data counts only the
+// readable records.
 fn provenance(log: &Log) -> Provenance {
     let of_batch = |batch: Batch<'_>| {
         if batch.header().is_control() || !batch.is_applied() {
@@ -98,13 +97,12 @@ fn provenance(log: &Log) -> Provenance {
 }
 
 impl<'a> ShellTree<'a> {
-    /// The tree over what [`read_as_shell`] read, or over any other state.
+    /// Wraps the tree of a state from [`read_as_shell`], or of any other state.
     pub fn new(tree: Tree<'a>) -> Self {
         let provenance = provenance(tree.state().image().log());
         Self { tree, provenance }
     }
 
-    /// Whether a node has children rather than a text.
     pub fn is_directory(&self, node: &ShellNode) -> bool {
         match node {
             ShellNode::Node(node) => node.is_directory(),
@@ -112,7 +110,7 @@ impl<'a> ShellTree<'a> {
         }
     }
 
-    /// The children of a directory in Java string order; a name may be empty or come twice.
+    /// The children of a directory in Java string order. Names may be empty or duplicated.
     pub fn children(&self, node: &ShellNode) -> Vec<(String, ShellNode)> {
         let ShellNode::Node(node) = node else {
             return Vec::new();
@@ -152,7 +150,7 @@ impl<'a> ShellTree<'a> {
         !matches!(node, Node::Mechanism(mechanism) if !is_known_mechanism(*mechanism))
     }
 
-    /// The child of a name, listed or not.
+    /// Looks up a child by name, including unlisted ones.
     pub fn child(&self, node: &ShellNode, name: &str) -> Option<ShellNode> {
         match node {
             ShellNode::Node(Node::Root | Node::Local | Node::Quotas) => {
@@ -169,8 +167,7 @@ impl<'a> ShellTree<'a> {
         }
     }
 
-    /// The children of a directory whose names begin with a prefix, as [`Tree::matching`] gives them,
-    /// each with whether it is a directory.
+    /// The children whose names start with `prefix`, as in [`Tree::matching`]. The flag marks directories.
     pub fn matching(&self, node: &ShellNode, prefix: &str, most: usize) -> Matching<bool> {
         match node {
             ShellNode::Node(node @ (Node::TopicsBy(_) | Node::Topic(..))) => self.tree.matching(node, prefix, most),
@@ -192,15 +189,15 @@ impl<'a> ShellTree<'a> {
             ShellNode::Node(Node::Object(Id::Provenance)) => super::kafka::provenance(self.provenance),
             ShellNode::Node(Node::Version) => env!("CARGO_PKG_VERSION").to_owned(),
             ShellNode::Node(node) => self.tree.kafka_text(node).unwrap_or_default(),
-            // Kafka: AppInfoParser says so of a build that does not know its commit.
+            // Kafka: AppInfoParser reports this for a build without a commit id.
             ShellNode::CommitId => "unknown".to_owned(),
             ShellNode::Unreachable => String::new(),
         }
     }
 
-    /// The places that a path leads to from a working directory, in listed order. Nothing in it is
-    /// quoted: it is split at slashes only (`CommandUtils.splitPath`), and a component without wildcard
-    /// is a name as it is (`GlobVisitor`).
+    /// Resolves `path` against the working directory `from` and returns the matches in listing order. There is no
+    /// quoting: the path is split only at slashes (`CommandUtils.splitPath`), and components without wildcards are
+    /// literal (`GlobVisitor`).
     pub fn find(&self, from: &[String], path: &str) -> Vec<ShellPlace> {
         let mut found = vec![ShellPlace { path: Vec::new(), node: ShellNode::Node(Node::Root) }];
         for component in components(from, path) {
@@ -227,8 +224,7 @@ impl<'a> ShellTree<'a> {
     }
 }
 
-/// The components of a path, dots taken out of it before anything is looked up
-/// (`CommandUtils.stripDotPathComponents`).
+/// Splits a path, resolving `.` and `..` before any lookup (`CommandUtils.stripDotPathComponents`).
 fn components(from: &[String], path: &str) -> Vec<String> {
     let mut components = if path.starts_with('/') { Vec::new() } else { from.to_vec() };
     for component in path.split('/') {

@@ -1,4 +1,4 @@
-//! A snapshot compared with its name, its own shape, and the log.
+//! Checks a snapshot's structure, and compares its name and header with the log.
 
 use super::walk::place_of;
 use crate::ids::Timestamp;
@@ -22,7 +22,7 @@ pub(super) fn alone(file: &LogFile, log: &Log, problems: &mut Problems) {
     }
 }
 
-/// A header that is not first, a footer that is not last. That there is one of each, opening shows.
+/// Reports a header that is not first or a footer that is not last. Missing ones are reported when the log is opened.
 fn ends(file: &LogFile, log: &Log, problems: &mut Problems) {
     let last = file.batches().end.checked_sub(1);
     let mut first = true;
@@ -53,9 +53,9 @@ fn ends(file: &LogFile, log: &Log, problems: &mut Problems) {
     }
 }
 
-/// Holds the end of a snapshot against the batch of the log that holds its last offset.
-// Kafka: KafkaRaftLog.createNewSnapshot refuses an id whose epoch is not that of the log there, or
-// that is not at the end of a batch.
+/// Compares the end of a snapshot with the log batch that contains its last offset.
+// Kafka: KafkaRaftLog.createNewSnapshot rejects an id whose epoch differs from the log's at that offset, or that is not
+// on a batch boundary.
 pub(super) fn against_log(file: &LogFile, log: &Log, problems: &mut Problems) {
     let FileKind::Checkpoint { end, epoch } = file.kind() else {
         return;
@@ -66,7 +66,7 @@ pub(super) fn against_log(file: &LogFile, log: &Log, problems: &mut Problems) {
     let Some(batch) = log.batch_with(end.plus(-1)) else {
         return;
     };
-    // That it is of another history than the log is reported when the log is opened.
+    // A snapshot from a different history is reported when the log is opened.
     let last = log.segments().last();
     let last = last.and_then(|file| log.batches_of(file).next_back());
     if last.is_some_and(|last| last.header().epoch < epoch) {
@@ -102,7 +102,7 @@ pub(super) fn against_log(file: &LogFile, log: &Log, problems: &mut Problems) {
                 .kafka("does not compare them"),
         );
     }
-    // One that the state rests on was looked at when the log was opened.
+    // The snapshot in use was already checked when the log was opened.
     let used = log.checkpoint().is_some_and(|used| used.path() == file.path());
     if !boundary && !used {
         let (from, to) = (batch.header().base_offset, batch.header().last_offset());

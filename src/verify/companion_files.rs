@@ -11,7 +11,7 @@ use crate::source::{Opening, Source};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The small files, with where opening looks for them: `true` also one directory up.
+/// The node's small files. `true` means that the parent directory is searched too.
 const SMALL: &[(&str, bool)] = &[
     ("meta.properties", true),
     ("quorum-state", false),
@@ -19,7 +19,7 @@ const SMALL: &[(&str, bool)] = &[
     ("partition.metadata", false),
 ];
 
-/// Checks what is beside the files of a log.
+/// Checks the companion files of a log.
 pub(super) fn check(log: &Log, report: &mut Report) {
     let paths = beside(log);
     let storage = log.storage();
@@ -49,7 +49,7 @@ pub(super) fn check(log: &Log, report: &mut Report) {
     small(log, report);
 }
 
-/// The paths beside the segments, in the order of their names.
+/// The paths next to the segments, sorted by name.
 fn beside(log: &Log) -> Vec<PathBuf> {
     if let Some(folder) = log.folder() {
         let mut paths = log.storage().list(folder).unwrap_or_default();
@@ -73,7 +73,7 @@ enum Kind {
     Producers,
 }
 
-/// What a name says: the offset in it, and which of these files it is.
+/// Parses the offset and file kind from a file name.
 fn named(path: &Path) -> Option<(Offset, Kind)> {
     let name = path.file_name()?.to_str()?;
     let (digits, extension) = name.split_once('.')?;
@@ -98,13 +98,13 @@ impl Kind {
         }
     }
 
-    /// Checks one; gives how many entries it has.
+    /// Checks a file of this kind and returns its entry count.
     fn check(self, path: &Arc<Path>, bytes: &[u8], base: Offset, log: &Log, problems: &mut Problems) -> u64 {
         if matches!(self, Self::Producers) {
             return producers(path, bytes, problems);
         }
         let Some(segment) = segment(log, base) else {
-            // A file that was opened by itself says nothing of its neighbours.
+            // If only one file was opened, the segment may still exist.
             if log.folder().is_some() {
                 problems.push(index::orphan(path));
             }
@@ -124,7 +124,7 @@ fn segment(log: &Log, base: Offset) -> Option<&LogFile> {
     segments.find(|file| file.kind() == FileKind::Segment { base })
 }
 
-// Kafka: metadata has no producer transactions, so nothing makes this file.
+// Kafka: metadata has no producer transactions, so this file is never created.
 fn transactions(path: &Arc<Path>, bytes: &[u8], problems: &mut Problems) -> u64 {
     const ENTRY: u64 = 34;
     let size = bytes.len() as u64;
@@ -161,7 +161,7 @@ fn producers(path: &Arc<Path>, bytes: &[u8], problems: &mut Problems) -> u64 {
     u64::try_from(count).unwrap_or(0)
 }
 
-/// Lists the small files that were read when the log was opened; their faults are problems already.
+/// Lists the small files that were read when the log was opened. Their problems are already reported.
 fn small(log: &Log, report: &mut Report) {
     let Some(folder) = log.folder() else { return };
     let storage = log.storage();

@@ -1,5 +1,5 @@
-//! Leader epochs: that each begins with the record of its leader, and that the small files which
-//! remember elections agree with the log.
+//! Checks that each epoch begins with a leader change, and that `quorum-state` and `leader-epoch-checkpoint` agree with
+//! the log.
 
 use crate::error::Place;
 use crate::ids::{Epoch, NodeId, Offset};
@@ -8,7 +8,7 @@ use crate::log::{Batch, LeaderEpochs, Log, QuorumState};
 use crate::problem::{Code, Problem, Problems, Severity};
 use crate::record::{self, ControlRecord, LeaderChangeMessage};
 
-/// What is wrong with the epochs of a log, and with the small files that remember them.
+/// Checks the epochs of a log and the files that record them.
 pub fn check_epochs(state: &State) -> Problems {
     let log = state.image().log();
     let (mut epochs, mut problems) = (Epochs::default(), Problems::default());
@@ -21,20 +21,20 @@ pub fn check_epochs(state: &State) -> Problems {
     problems
 }
 
-/// Follows the epochs of the segments.
+/// Tracks the epochs across segments.
 #[derive(Debug, Default)]
 pub(super) struct Epochs {
     epoch: Option<Epoch>,
     highest: Option<Epoch>,
     leader: Option<NodeId>,
-    /// The offset that comes next, when the batch before it is trusted.
+    /// The expected next offset, if the previous batch is trusted.
     next: Option<Offset>,
-    /// Where each epoch begins, as far as nothing is missing before it.
+    /// The start offset of each epoch, unless records are missing right before it.
     starts: Vec<(Epoch, Offset)>,
 }
 
 impl Epochs {
-    /// Takes the next batch of the log.
+    /// Processes the next batch of the log.
     // Kafka: LeaderState appends the LeaderChangeMessage before anything else of its epoch.
     pub(super) fn batch(&mut self, batch: &Batch<'_>, problems: &mut Problems) {
         if !batch.is_trusted() {
@@ -43,7 +43,7 @@ impl Epochs {
         }
         let header = batch.header();
         let (base, epoch) = (header.base_offset, header.epoch);
-        // One that is higher than all before it: a fall has its problem.
+        // Only a new highest epoch counts. A decrease is reported elsewhere.
         let begins = match self.highest {
             None => base == Offset(0),
             Some(before) => epoch > before && self.next == Some(base),
@@ -93,7 +93,7 @@ impl Epochs {
         problems.push(problem.kafka("does not look for it at start"));
     }
 
-    /// Holds `leader-epoch-checkpoint` and `quorum-state` against the log.
+    /// Compares `leader-epoch-checkpoint` and `quorum-state` with the log.
     pub(super) fn check(&self, state: &State, problems: &mut Problems) {
         let log = state.image().log();
         if let Some(file) = &log.side_files().leader_epochs {
@@ -118,13 +118,13 @@ impl Epochs {
         let mut wrong = Vec::new();
         let first = file.entries.first().map_or(start, |entry| entry.1);
         for &(epoch, offset) in &file.entries {
-            // That the log continued behind its end is a problem of its own.
+            // Entries past the end of the log are reported separately.
             if offset < start || offset >= end {
                 continue;
             }
             if let Some(batch) = log.batch_with(offset) {
                 let found = batch.header();
-                // Kafka: whoever deletes old snapshots cuts off the entries before the oldest that is left.
+                // Kafka: deleting old snapshots truncates the entries before the oldest remaining one.
                 if found.epoch != epoch || (found.base_offset != offset && offset != first) {
                     wrong.push(format!(
                         "epoch {epoch} from offset {offset}, but the log has epoch {} there, in a batch from {}",
@@ -228,7 +228,7 @@ fn list(ids: &[NodeId]) -> String {
     ids.join(", ")
 }
 
-/// The leader that a batch begins an epoch with.
+/// The new leader, if the batch starts with a leader change.
 fn leader_change(batch: &Batch<'_>) -> Option<NodeId> {
     if !batch.header().is_control() {
         return None;

@@ -1,5 +1,5 @@
-//! Indexes beside a segment. Kafka makes them again at every start of a metadata log, so what is wrong
-//! with one costs nothing by itself; it shows that the files are not of one moment or one log.
+//! Checks segment indexes. Kafka rebuilds them whenever it opens the metadata log, so a bad index is harmless in
+//! itself. It does show that the files come from different times or different logs.
 
 use crate::bytes::Cursor;
 use crate::error::Place;
@@ -10,12 +10,12 @@ use crate::text::counted;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Bytes of an entry of an offset index: relative offset, position.
+/// Size of an offset index entry: relative offset and position.
 const OFFSET_ENTRY: usize = 8;
-/// Bytes of an entry of a time index: timestamp, relative offset.
+/// Size of a time index entry: timestamp and relative offset.
 const TIME_ENTRY: usize = 12;
 
-/// An index and what it belongs to.
+/// An index file and its segment.
 pub(super) struct Index<'a> {
     pub(super) path: &'a Arc<Path>,
     pub(super) bytes: &'a [u8],
@@ -25,7 +25,7 @@ pub(super) struct Index<'a> {
 }
 
 impl Index<'_> {
-    /// Checks an offset index; gives how many entries it has.
+    /// Checks an offset index and returns its entry count.
     // Kafka: OffsetIndex. An entry has the last offset of the batch at its position.
     pub(super) fn offsets(&self, problems: &mut Problems) -> u64 {
         self.whole(OFFSET_ENTRY, problems);
@@ -66,7 +66,7 @@ impl Index<'_> {
         count
     }
 
-    /// Checks a time index; gives how many entries it has.
+    /// Checks a time index and returns its entry count.
     // Kafka: TimeIndex. An entry has the greatest time so far and an offset of the batch that has it.
     pub(super) fn times(&self, problems: &mut Problems) -> u64 {
         self.whole(TIME_ENTRY, problems);
@@ -143,7 +143,7 @@ impl Index<'_> {
         self.search(|batch| batch.header().base_offset <= offset).filter(|batch| batch.header().last_offset() >= offset)
     }
 
-    /// The last batch of the segment for which this holds, when it holds up to there.
+    /// Binary search for the last batch that satisfies `holds`, which must be true for a prefix of the segment.
     fn search(&self, holds: impl Fn(&Batch<'_>) -> bool) -> Option<Batch<'_>> {
         let range = self.segment.batches();
         let (mut low, mut high) = (range.start, range.end);
@@ -176,7 +176,7 @@ impl Wrong {
     }
 }
 
-/// Says that an index has no segment.
+/// The problem for an index without a segment.
 pub(super) fn orphan(path: &Arc<Path>) -> Problem {
     Problem::new(Code::BadIndex, Place::file(Arc::clone(path)), "an index without its segment")
         .severity(Severity::Info)

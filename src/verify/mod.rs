@@ -1,8 +1,7 @@
-//! Every check of the bytes: what one reading of the state finds, and besides what only costs time to
-//! look for: the encoding of every record, snapshots that the state does not rest on, indexes, and
-//! the small files beside the log compared with it.
+//! Full verification of the files. In addition to what a replay finds, runs the expensive checks: the encoding of every
+//! record, unused snapshots, indexes, and the consistency of the small files with the log.
 //!
-//! Nothing here changes what the state is; that is `image`'s to say.
+//! Nothing here affects the state, which `image` builds.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -32,31 +31,28 @@ use walk::Walk;
 /// What was checked, and what was found.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
-    /// The metadata directory; none when one file was given.
+    /// The metadata directory; `None` if a single file was given.
     pub folder: Option<PathBuf>,
-    /// Every file that was looked at: those of the state in reading order, then snapshots that are
-    /// skipped, then indexes and small files. Last what is left unread on purpose.
+    /// The files of the state in reading order, then skipped files (checked or not), then indexes and small files.
     pub files: Vec<Checked>,
-    /// All that was found, in the order in which it was met.
+    /// In order of discovery.
     pub problems: Problems,
-    /// What Kafka would do at its next start, in its order; nothing when it would open all of it.
+    /// What Kafka would do at its next start, in order. Empty if it would load everything.
     pub at_start: Vec<Step>,
-    /// What [`prove`] says of the snapshots, when it was asked.
+    /// The results of [`prove`], if it was run.
     pub proofs: Vec<Proof>,
-    /// The state that the files lead to.
+    /// The state built from the files.
     pub state: Option<State>,
 }
 
 /// One file, and how much of it was checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checked {
-    /// The file.
     pub path: Arc<Path>,
-    /// What it is, in words: "segment", "checkpoint", "offset index", or its name.
+    /// "segment", "checkpoint", "offset index" and so on, or the file name.
     pub kind: &'static str,
-    /// What it is to the state.
     pub role: Role,
-    /// Its bytes.
+    /// In bytes.
     pub size: u64,
     /// Batches that were walked, trusted or not.
     pub batches: u64,
@@ -81,14 +77,14 @@ pub struct Totals {
     pub entries: u64,
 }
 
-/// What a file is to the state.
+/// How a file relates to the state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// Part of it.
+    /// The state is built from it.
     Used,
-    /// Not part of it for this reason, and checked all the same.
+    /// Unused for the given reason, but still checked.
     IgnoredFile(String),
-    /// Beside it, and checked against it.
+    /// A companion file, checked against the log.
     Beside,
     /// Left unread, for this reason.
     Unread(String),
@@ -101,13 +97,11 @@ impl Checked {
 }
 
 impl Report {
-    /// The files that were checked.
     pub fn checked(&self) -> impl Iterator<Item = &Checked> {
         let read = |file: &&Checked| !matches!(file.role, Role::Unread(_));
         self.files.iter().filter(read)
     }
 
-    /// How much was checked in all.
     pub fn totals(&self) -> Totals {
         let mut totals = Totals::default();
         for file in self.checked() {
@@ -120,32 +114,29 @@ impl Report {
         totals
     }
 
-    /// Whether bytes or records are damaged or lost, rather than that a state which reads well breaks a
-    /// rule.
+    /// Whether bytes or records are damaged or missing, as opposed to a readable state that violates a rule.
     pub fn is_damaged(&self) -> bool {
         self.problems.is_damaged()
     }
 
-    /// Whether nothing weighs more than a remark.
+    /// Whether there are no warnings or errors.
     pub fn is_sound(&self) -> bool {
         self.problems.worst().is_none_or(|worst| worst == Severity::Info)
     }
 }
 
-/// How far a check has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Progress {
-    /// Bytes that were passed; each is passed twice, for the state and for its encoding.
+    /// Bytes processed. Each is processed twice: for the state, and to check its encoding.
     pub done: u64,
     /// Twice the bytes of the files that are known so far.
     pub of: u64,
 }
 
-/// Checks everything below a path, as [`Log::open`] takes one. `watch` is informed again and
-/// again how far it has come.
+/// Checks everything at a path that [`Log::open`] accepts. Calls `watch` repeatedly with the progress.
 ///
 /// # Errors
-/// As [`Log::open`].
+/// Same as [`Log::open`].
 pub fn verify(path: &Path, options: &Options, watch: &mut dyn FnMut(Progress)) -> Result<Report> {
     let options = Options { at: None, trust: Trust::Checked, ..options.clone() };
     let log = Arc::new(Log::open(path, &options)?);
@@ -186,8 +177,7 @@ pub fn verify(path: &Path, options: &Options, watch: &mut dyn FnMut(Progress)) -
     Ok(report)
 }
 
-/// Says that there is nothing in a log, when nothing else is wrong with it. A log that was just made is so,
-/// which is why opening leaves it out.
+/// Reports an empty log that has no other problems. Opening does not report this, because a new log is empty too.
 pub fn check_filled(log: &Log) -> Option<Problem> {
     let empty = log.batch_count() == 0 && log.problems().worst() <= Some(Severity::Info);
     let file = log.files().first().filter(|_| empty)?;
@@ -203,7 +193,7 @@ impl Report {
         self.files.push(file);
     }
 
-    /// Whether a file has a problem of a code already.
+    /// Whether the file already has a problem with `code`, or any problem if `code` is `None`.
     fn has(&self, path: &Path, code: Option<Code>) -> bool {
         self.problems
             .kept()
@@ -227,7 +217,7 @@ fn check_files(log: &Log, role: &Role, walk: &mut Walk, report: &mut Report, pro
     }
 }
 
-/// Checks a snapshot that the state does not rest on.
+/// Checks a snapshot that the state does not use.
 fn check_alone(
     path: &Arc<Path>,
     role: Role,
@@ -244,7 +234,7 @@ fn check_alone(
                 _ => String::new(),
             };
             if let Some(denied) = error.denied() {
-                // A remark where nothing rests on it; here it is a check that was not made.
+                // Normally only info for an unused snapshot, but here it means that a check was skipped.
                 report.problems.retain(|f| f.code != Code::NotPermitted || f.place.file.as_deref() != Some(&**path));
                 report.problems.push(Problem::denied(path, denied));
             } else if !report.has(path, None) {
@@ -260,9 +250,9 @@ fn check_alone(
     let known: BTreeSet<Code> =
         [Code::NoFooter, Code::NoHeader].into_iter().filter(|code| report.has(path, Some(*code))).collect();
     for problem in state.problems().kept() {
-        // Small files beside it are those beside the log.
+        // The snapshot shares its small files with the log.
         let beside = matches!(problem.code, Code::BadSideFile | Code::SideFileMismatch);
-        // One that damage kept from being used was reported when the log was opened.
+        // Damage that made the snapshot unusable was reported when the log was opened.
         let mut told = report.problems.kept().iter();
         let told = told.any(|f| f.code == problem.code && f.place == problem.place);
         if !beside && !told && !known.contains(&problem.code) {
@@ -276,7 +266,7 @@ fn check_alone(
     }
 }
 
-/// What `format` left in the log directory, which is the directory above the metadata directory.
+/// The bootstrap.checkpoint that `format` wrote to the log directory, the parent of the metadata directory.
 fn bootstrap_above(log: &Log) -> Option<Arc<Path>> {
     let above = log.storage().above(log.folder()?)?;
     let path = above.join("bootstrap.checkpoint");
@@ -291,7 +281,7 @@ fn kind_words(file: &LogFile) -> &'static str {
     if file.kind().is_checkpoint() { "checkpoint" } else { "segment" }
 }
 
-/// Adds up what was read and walked: every byte is passed twice.
+/// Tracks progress over both passes: the replay and the walk.
 struct Tracker<'w> {
     progress: Progress,
     watch: &'w mut dyn FnMut(Progress),
@@ -304,7 +294,7 @@ impl<'w> Tracker<'w> {
 
     /// Reads the state of a log.
     fn read(&mut self, log: &Arc<Log>) -> State {
-        /// How many changes go by between two words about them.
+        /// The number of changes between progress updates.
         const STEP: u32 = 4096;
         let before = self.progress.done;
         let size = log.files().iter().map(LogFile::size).fold(0, u64::saturating_add);

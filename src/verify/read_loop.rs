@@ -1,12 +1,13 @@
-//! A segment that Kafka reads again and again: its last batch ends before another of it does.
+//! Detects a segment that Kafka reads in an endless loop, because its last batch ends at a lower offset than an earlier
+//! one.
 
 use super::start::{Does, Step};
 use crate::ids::Offset;
 use crate::log::{Batch, FileKind, Log, LogFile};
 
-/// The first such segment, which keeps a node from coming up.
-// Kafka: KRaftControlRecordStateMachine.handleLog asks for what comes after the last batch it got, and gets the
-// rest of the same segment. In the last segment the log ends there.
+/// Finds the first such segment, which prevents the node from starting.
+// Kafka: KRaftControlRecordStateMachine.handleLog reads on from the end of the last batch, and gets the rest of the
+// same segment again. In the last segment, that offset is the end of the log.
 pub(super) fn stops(log: &Log) -> Option<Step> {
     let cut = log.kafka_cut().and_then(|cut| cut.place.file.as_ref());
     let later = log.segments().iter().skip(1);

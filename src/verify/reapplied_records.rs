@@ -1,4 +1,4 @@
-//! Records that Kafka applies twice: those of a batch inside which the snapshot ends.
+//! Detects records that Kafka applies twice because the snapshot ends inside their batch.
 
 use super::start::{Does, Step};
 use crate::log::{Batch, Log};
@@ -6,7 +6,7 @@ use crate::model::Id;
 use crate::record::{self, MetadataRecord};
 use std::collections::BTreeMap;
 
-/// What a record does to the object that must be there, or must not, for it to apply.
+/// What a record does to its object, which determines whether the object must already exist.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Act {
     Creates,
@@ -25,15 +25,15 @@ fn act(record: &MetadataRecord<'_>) -> Option<(Id, Act)> {
         R::RemoveAccessControlEntry(r) => (Id::Acl(r.id), Act::Removes),
         R::BrokerRegistrationChange(r) => (Id::Broker(r.broker_id), Act::Needs),
         R::UnregisterBroker(r) => (Id::Broker(r.broker_id), Act::Removes),
-        // The next id must rise, and does not when the same record comes again.
+        // The next id must increase, so repeating the record fails.
         R::ProducerIds(_) => (Id::ProducerIds, Act::Creates),
         _ => return None,
     })
 }
 
-/// The first record that does not apply a second time, which stops a controller.
-// Kafka: the Raft client hands over whole batches from the one that holds the snapshot's end on; the
-// control managers throw at what is there already, or is gone.
+/// Finds the first record that cannot be applied twice and so stops a controller.
+// Kafka: the Raft client delivers whole batches, starting with the one that contains the snapshot's end. The control
+// managers throw if an object already exists or is gone.
 pub(super) fn stops(log: &Log) -> Option<Step> {
     let end = log.apply_from();
     log.checkpoint()?;
@@ -52,7 +52,7 @@ pub(super) fn stops(log: &Log) -> Option<Step> {
             Some((record, act(&reading.record)?, reading.frame.api_key))
         })
     };
-    // What the snapshot holds, as far as these records tell it.
+    // Which objects exist in the snapshot, inferred from these records.
     let mut there: BTreeMap<Id, bool> = BTreeMap::new();
     for (_, (key, act), _) in records() {
         match act {

@@ -3,12 +3,12 @@
 use crate::problem::{Problem, Problems};
 use std::collections::BTreeMap;
 
-/// First problems by what they are about.
+/// The first problem of each category, and the number of repeats.
 #[derive(Debug, Default)]
 pub(super) struct Repeats(BTreeMap<String, (Problem, u64)>);
 
 impl Repeats {
-    /// Takes a problem of a sort.
+    /// Records a problem in category `sort`. Only the first is built.
     pub(super) fn add(&mut self, sort: &str, problem: impl FnOnce() -> Problem) {
         match self.0.get_mut(sort) {
             Some((_, more)) => *more = more.saturating_add(1),
@@ -18,7 +18,7 @@ impl Repeats {
         }
     }
 
-    /// Hands them on, each with how many more there are in the file.
+    /// Moves the problems to `problems`, appending the repeat count to each summary.
     pub(super) fn close(&mut self, problems: &mut Problems) {
         for (_, (mut problem, more)) in std::mem::take(&mut self.0) {
             if more > 0 {

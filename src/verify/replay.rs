@@ -1,7 +1,7 @@
-//! Snapshots proved: the log replayed up to the end of each, and compared with what it holds.
+//! Verifies each snapshot by replaying the log up to its end and comparing the states.
 //!
-//! A snapshot that differs makes every node that starts from it differ from those that replay the log.
-//! Kafka never compares the two.
+//! If they differ, nodes that start from the snapshot diverge from nodes that replay the log. Kafka never compares the
+//! two.
 
 use crate::diff::{Action, Difference, Selection, diff};
 use crate::error::{Place, Result};
@@ -16,45 +16,41 @@ use std::convert::Infallible;
 use std::path::Path;
 use std::sync::Arc;
 
-/// What replay says of one snapshot.
+/// The result of verifying one snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proof {
-    /// The snapshot.
     pub path: Arc<Path>,
-    /// The offset that it ends before.
+    /// Its end offset, exclusive.
     pub end: Offset,
     /// The epoch in its name.
     pub epoch: Epoch,
-    /// What came out.
     pub verdict: Verdict,
 }
 
-/// What came out of a replay.
+/// How a snapshot compares to the replayed log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// The same state.
     Equal {
         /// The first offset that was replayed.
         from: Offset,
     },
-    /// Another state.
     Differs {
         /// The first offset that was replayed.
         from: Offset,
-        /// How many objects differ for no reason that is known.
+        /// How many objects differ for no known reason.
         unexplained: u64,
-        /// How many differ as a snapshot of this metadata.version must, or as Kafka's writer does.
+        /// How many differ because of known limits of this metadata.version or of Kafka's snapshot writer.
         explained: u64,
     },
-    /// Nothing can be said, for this reason.
+    /// The comparison was impossible, for the given reason.
     Unproven(String),
 }
 
-/// Proves the newest finished snapshots of a directory, so many at `most`, the oldest of them first. What differs is a
-/// problem each. For each one the log is read again.
+/// Verifies up to `most` of the newest finished snapshots in a directory, oldest first. Reports each difference as a
+/// problem. Rereads the log for every snapshot.
 ///
 /// # Errors
-/// As [`Log::open`].
+/// Same as [`Log::open`].
 pub fn prove(path: &Path, options: &Options, most: usize, problems: &mut Problems) -> Result<Vec<Proof>> {
     let options = Options { at: None, trust: Trust::Checked, ..options.clone() };
     let log = Log::open(path, &options)?;
@@ -64,7 +60,7 @@ pub fn prove(path: &Path, options: &Options, most: usize, problems: &mut Problem
         .into_iter()
         .chain(passed)
         .filter_map(|path| match FileKind::of_finished_checkpoint(&path)? {
-            // The one at 0-0 is what format wrote, which no log has.
+            // The 0-0 snapshot comes from format, not from the log.
             FileKind::Checkpoint { end, epoch } if end > Offset(0) => Some((end, epoch, path)),
             _ => None,
         })
@@ -130,7 +126,6 @@ fn one(
         problems.push(problem(&difference, cause, damaged, &replayed, &written, checkpoint));
         Ok::<_, Infallible>(())
     };
-    // Nothing stops it.
     let Ok(()) = diff(&replayed, &written, &Selection::of_snapshot(), &mut found);
     match (explained, unexplained) {
         (0, 0) => Verdict::Equal { from },
@@ -138,7 +133,7 @@ fn one(
     }
 }
 
-/// What Kafka's writer of snapshots cannot express at the levels of a state.
+/// Models what Kafka's snapshot writer cannot represent at a state's feature levels.
 // Kafka: ImageWriterOptions.handleLoss, PartitionRegistration.toRecord.
 struct Writer<'a> {
     records: Records<'a>,
@@ -156,7 +151,7 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Why the snapshot cannot be the same, when that is so.
+    /// Returns the explanation if the difference is expected.
     fn cause(&self, difference: &Difference) -> Option<String> {
         let gone = difference.action == Action::Removed;
         let only = |names: &[&str]| {

@@ -1,4 +1,4 @@
-//! What Kafka would do with a directory at its next start, as a whole: the problems say it one by one.
+//! Predicts what Kafka would do with a directory at its next start, given all problems together.
 
 use crate::error::Place;
 use crate::ids::{Epoch, Offset, Position};
@@ -13,11 +13,10 @@ use std::sync::Arc;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Step {
     pub does: Does,
-    /// Where.
     pub place: Place,
-    /// The same, as what follows the word Kafka.
+    /// A description that completes the sentence "Kafka ...".
     pub words: String,
-    /// What is gone by it.
+    /// The data that this step loses.
     pub lost: Option<Lost>,
 }
 
@@ -30,31 +29,31 @@ pub enum Does {
     Refuses,
     /// It opens the log and never comes up.
     Hangs,
-    /// It cuts a segment and deletes all later ones.
+    /// It truncates a segment and deletes all later ones.
     CutsLog,
-    /// It puts a file in the place of segments.
+    /// It replaces segments with a swap file.
     SwapsSegment,
-    /// It deletes all segments for a snapshot that is ahead of them.
+    /// It deletes all segments because a snapshot is ahead of them.
     DropsLog,
-    /// It begins an empty log, for there is none.
+    /// It creates an empty log because there is none.
     BeginsLog,
     /// It stops while it loads the snapshot.
     StopsLoading,
-    /// It loads a snapshot that is not all there.
+    /// It loads an incomplete snapshot.
     LoadsPart,
     /// Its Raft reader stops at a batch.
     StopsReading,
     /// A controller stops at a record.
     StopsAtRecord,
 
-    /// A controller stops when it has read all.
+    /// A controller stops after loading the log.
     StopsAtState,
 }
 
-/// What Kafka would do, in its order. Nothing when it would open all that is there.
+/// Returns what Kafka would do, in order. Empty if it would load everything.
 // Kafka: KafkaRaftLog.createLog and recoverSnapshots, then RecordsSnapshotReader and RecordsIterator.
 pub(super) fn steps(log: &Log, problems: &Problems) -> Vec<Step> {
-    // One segment of a log shows nothing of a start: the files before it may be right where they belong.
+    // A single segment cannot predict a start: the earlier files may still be on the node.
     if problems.counts().any(|(code, ..)| code == Code::HistoryMissing) {
         return Vec::new();
     }
@@ -90,9 +89,9 @@ pub fn hindrances(log: &Log, problems: &Problems) -> Vec<Step> {
         match step.does {
             Does::CutsLog => step.lost.is_some(),
             Does::DropsLog => step.lost.is_some() || here.any(|problem| problem.lost.is_some()),
-            // Less than an error stops only some releases.
+            // Below error severity, only some releases stop.
             Does::StopsAtRecord => here.peek().is_none() || here.any(|problem| problem.severity == Severity::Error),
-            // The problem itself says so.
+            // The problem itself already reports this.
             Does::BeginsLog => false,
             _ => true,
         }
@@ -100,7 +99,7 @@ pub fn hindrances(log: &Log, problems: &Problems) -> Vec<Step> {
     steps
 }
 
-/// What comes of a log that is gone.
+/// The step for a log whose segments are gone.
 fn begins(log: &Log, problems: &Problems) -> Option<Step> {
     let gone = problems.kept().iter().find(|f| f.code == Code::MissingEnd)?;
     let words = match log.checkpoint() {
@@ -121,7 +120,7 @@ fn refuses(log: &Log, problem: &Problem) -> Option<Step> {
     let refuses = match problem.code {
         Code::BadSideFile | Code::NoIdentity => true,
         Code::MisnamedFile => problem.severity == Severity::Error,
-        // It looks at names alone: a damaged snapshot that covers the start will do.
+        // Kafka checks only the names, so even a damaged snapshot that covers the log start passes.
         Code::StateBeforeUnknown => latest_checkpoint(log).is_none(),
         Code::SideFileMismatch => topic_id(problem),
         Code::UnreadableFile | Code::MisnumberedBatch | Code::OffsetOverlap | Code::NameMismatch => {
@@ -137,7 +136,7 @@ fn refuses(log: &Log, problem: &Problem) -> Option<Step> {
     })
 }
 
-/// What a node waits for that never comes.
+/// The steps in which a node waits forever for missing records.
 fn hangs(problems: &Problems) -> impl Iterator<Item = Step> {
     let all = problems.kept().iter().filter(|problem| problem.kafka.as_deref() == Some(HANGS));
     all.map(|problem| Step {
@@ -148,7 +147,7 @@ fn hangs(problems: &Problems) -> impl Iterator<Item = Step> {
     })
 }
 
-/// What comes of segments that wait to take the place of others.
+/// The steps for pending segment swaps.
 fn swaps(problems: &Problems) -> impl Iterator<Item = Step> {
     let all = problems.kept().iter();
     let swaps = all.filter(|problem| problem.kafka.as_deref() == Some(SWAPS));
@@ -160,11 +159,11 @@ fn swaps(problems: &Problems) -> impl Iterator<Item = Step> {
     })
 }
 
-/// Where the log ends after a start: its end offset and last epoch.
+/// Adds the truncation step, if any. Returns the end offset and last epoch of the log after a start.
 fn cut(log: &Log, problems: &Problems, steps: &mut Vec<Step>) -> (Option<Offset>, Option<Epoch>) {
     let last = |before: Option<&Place>| {
         let is_cut = |file: &LogFile| before.is_some_and(|cut| cut.file.as_ref() == Some(file.path()));
-        // All segments up to the one that is cut, and of that one what comes before.
+        // Take all batches before the truncation point.
         let is_later = |file: &&LogFile| before.is_some_and(|cut| Some(file.path()) > cut.file.as_ref());
         let files = log.segments().iter().take_while(|file| !is_later(file));
         // Kafka: LeaderEpochFileCache keeps the latest epoch, also when a batch of an earlier one follows.
@@ -186,10 +185,10 @@ fn cut(log: &Log, problems: &Problems, steps: &mut Vec<Step>) -> (Option<Offset>
     };
     let left = last(Some(&cut.place));
     let begin = left.map(|l| l.0).or(cut.place.offset);
-    // What a snapshot has is not lost with the log.
+    // Records covered by a snapshot are not lost.
     let kept = latest_checkpoint(log).map_or(Offset(0), |(_, end, _)| end);
     let lost = begin.map(|begin| begin.max(kept)).zip(all.map(|a| a.0)).filter(|(from, end)| from < end);
-    // Batches that only a search finds go too.
+    // Batches found only by scanning damaged bytes are lost too.
     let found = found(log, problems);
     let lost = match (lost, found) {
         (Some((from, end)), Some(found)) => Some((from, end.max(found.1))),
@@ -215,7 +214,7 @@ fn cut(log: &Log, problems: &Problems, steps: &mut Vec<Step>) -> (Option<Offset>
         _ if empties(log, left.is_none()) => ": the log is then empty, as on a new node".to_owned(),
         _ => ", and loses no whole batch".to_owned(),
     };
-    // Kafka: LogLoader recovers a segment without its index by itself, before it looks at the log as a whole.
+    // Kafka: LogLoader recovers a segment that has no index separately, before it recovers the whole log.
     let index = cut.place.file.as_ref().map(|file| file.with_extension("index"));
     let kept = match index.filter(|index| cut.segments > 0 && !log.storage().is_file(index)) {
         Some(index) => {
@@ -236,12 +235,12 @@ fn cut(log: &Log, problems: &Problems, steps: &mut Vec<Step>) -> (Option<Offset>
     (begin, left.map(|l| l.1))
 }
 
-/// Whether nothing is left of a log that is cut before its first batch.
+/// Whether truncating before the first batch leaves nothing.
 fn empties(log: &Log, before_all: bool) -> bool {
     before_all && log.checkpoint().is_none() && log.segments().len() == 1
 }
 
-/// The first offset of batches in the log that no length leads to, and the one after their last.
+/// The offset range, end exclusive, of the batches found only by scanning damaged bytes.
 fn found(log: &Log, problems: &Problems) -> Option<(Offset, Offset)> {
     let in_log = |f: &&Problem| {
         let file = f.place.file.as_ref();
@@ -258,7 +257,7 @@ fn name(place: &Place) -> String {
     name.unwrap_or_default().to_string_lossy().into_owned()
 }
 
-/// The snapshot that Kafka would load, by its name: it does not look for a footer.
+/// The snapshot that Kafka would load. It chooses by name and does not check for a footer.
 fn latest_checkpoint(log: &Log) -> Option<(Epoch, Offset, Arc<Path>)> {
     let start = log.segments().first().and_then(|file| match file.kind() {
         FileKind::Segment { base } => Some(base),
@@ -272,7 +271,7 @@ fn latest_checkpoint(log: &Log) -> Option<(Epoch, Offset, Arc<Path>)> {
             FileKind::Checkpoint { end, epoch } => Some((epoch, end, path)),
             _ => None,
         })
-        // Those that end before the log are deleted first.
+        // Snapshots that end before the log starts are deleted first.
         .filter(|(_, end, _)| start.is_none_or(|start| *end >= start))
         .max_by_key(|(epoch, end, _)| (*epoch, *end))
 }
@@ -311,7 +310,7 @@ fn drops(
     true
 }
 
-/// What comes of loading a snapshot.
+/// The step for a snapshot that fails to load, or loads only in part.
 fn loads(path: &Arc<Path>, problems: &Problems) -> Option<Step> {
     let own = |f: &&Problem| f.place.file.as_ref() == Some(path);
     let first = |codes: &[Code]| {
@@ -337,7 +336,7 @@ fn loads(path: &Arc<Path>, problems: &Problems) -> Option<Step> {
         });
     }
     let part = first(&[Code::HollowSnapshot, Code::NoFooter])?;
-    // One that ends at its first byte has no batch at all.
+    // A snapshot that ends at byte 0 has no batches.
     let hollow = part.code == Code::NoFooter && part.place.position == Some(Position(0));
     let (does, words) = match part.code {
         _ if hollow => (Does::StopsLoading, format!("stops while it loads {file}")),
@@ -348,13 +347,13 @@ fn loads(path: &Arc<Path>, problems: &Problems) -> Option<Step> {
     Some(Step { does, words, place: part.place.clone(), lost: part.lost.clone() })
 }
 
-/// The first batch and the first record that stop a node, before the log is cut; `dropped`: whether nothing of it
-/// is left.
+/// The steps for the first batch and record that stop a node before the truncation point. `dropped` means that Kafka
+/// deletes the whole log.
 fn stops(log: &Log, problems: &Problems, dropped: bool) -> Vec<Step> {
     let cut = log.kafka_cut().map(|cut| &cut.place);
     let segment = |file: &Arc<Path>| log.segments().iter().any(|s| s.path() == file);
     let latest = latest_checkpoint(log).map(|(.., path)| path);
-    // Of the snapshots it loads the newest alone.
+    // Kafka loads only the newest snapshot.
     let unread = |file: &Arc<Path>| Some(file) != latest.as_ref() && log.passed_over().iter().any(|p| p.path == *file);
     let in_log = |f: &Problem| {
         let segment = f.place.file.as_ref().is_some_and(segment);
@@ -365,7 +364,7 @@ fn stops(log: &Log, problems: &Problems, dropped: bool) -> Vec<Step> {
         Code::UnsupportedMagic | Code::BadCompression | Code::UnexpectedRecordForm | Code::BadControlRecord => {
             in_log(f)
         }
-        // What only counts wrongly, or has a wrong delta, is read all the same.
+        // A wrong count or delta alone does not stop the reader.
         Code::BadRecordFrame | Code::RecordCountMismatch => f.lost.is_some() && in_log(f),
         _ => false,
     };
@@ -417,7 +416,7 @@ fn stops(log: &Log, problems: &Problems, dropped: bool) -> Vec<Step> {
         place: problem.place.clone(),
         lost: None,
     }));
-    // What only some releases refuse, apart from what none takes.
+    // Report records that only some releases reject separately from those that all reject.
     let by_release = |f: &&Problem| matches!(f.code, Code::UnsupportedLevel | Code::DraftVersion);
     if let Some(problem) = all().find(by_release) {
         steps.push(Step {

@@ -1,4 +1,4 @@
-//! One walk over the batches and records of a file: what reads well, and is not as Kafka writes it.
+//! Walks the batches and records of a file, and reports what is readable but not encoded the way Kafka writes it.
 
 use super::Checked;
 use super::epochs::Epochs;
@@ -25,7 +25,7 @@ pub(super) struct Walk {
 }
 
 impl Walk {
-    /// Walks one file. `step` receives the bytes of each batch.
+    /// Walks one file. `step` receives the size of each batch.
     pub(super) fn file(
         &mut self,
         log: &Log,
@@ -85,7 +85,7 @@ impl Walk {
 
     fn records(&mut self, log: &Log, batch: &Batch<'_>, problems: &mut Problems) -> u64 {
         let (mut index, mut read) = (0i64, 0u64);
-        // Faults were reported when the state was read, and so was what cannot be decompressed.
+        // Framing and decompression errors were reported when the state was read.
         let mut whole = true;
         for record in batch.records() {
             match record {
@@ -109,7 +109,7 @@ impl Walk {
         read
     }
 
-    /// The frame of a record: attributes that nothing sets, numbers with padding.
+    /// Checks a record's frame for unexpected attributes and overlong varints.
     fn frame(&mut self, batch: &Batch<'_>, record: &Record<'_>) {
         if record.attributes() != 0 {
             let words = format!("a record with attributes {:#04x}", record.attributes());
@@ -126,12 +126,12 @@ impl Walk {
 
     fn data(&mut self, log: &Log, batch: &Batch<'_>, record: &Record<'_>, problems: &mut Problems) {
         let value = record.value().unwrap_or_default();
-        // What the state was read from has its problems.
+        // Problems in replayed records are already reported.
         let told = batch.in_checkpoint() || record.offset() >= log.apply_from();
         if !log.has_only_built_in_schemas() {
             let meaning = DecodedRecord::of(log, record);
             if !matches!(meaning, DecodedRecord::Typed(_) | DecodedRecord::Unread(_)) {
-                // How Kafka would write it is not known.
+                // Kafka's encoding of this record is unknown.
                 let problem = meaning.problem(|| batch.record_place(record));
                 if let Some(problem) = problem.filter(|_| !told) {
                     problems.push(problem);
@@ -168,8 +168,8 @@ impl Walk {
         odd.tell(type_name(api_key), || batch.record_place(record), problems);
     }
 
-    // Kafka: RecordsIterator throws at control records that Raft does not write; ControlRecordType
-    // takes every key version for 0.
+    // Kafka: RecordsIterator throws on control records that Raft does not write; ControlRecordType treats every key
+    // version as 0.
     fn control(&mut self, batch: &Batch<'_>, record: &Record<'_>, problems: &mut Problems) {
         let key = record.key().unwrap_or_default();
         let mut odd = Odd::default();
@@ -224,7 +224,7 @@ impl Walk {
 /// Which records a snapshot holds: those that set something, not those that change or remove it.
 // Kafka: MetadataImage.write; ZkMigrationStateRecord until 3.9.
 fn in_snapshots(api_key: i16) -> bool {
-    // Transaction records have a problem of their own.
+    // Transaction records are reported separately.
     matches!(api_key, 0 | 2..=4 | 10..=12 | 14 | 15 | 18 | 21 | 23..=25 | 26 | 27)
 }
 
@@ -287,7 +287,7 @@ fn frame_size(frame: &Frame<'_>) -> usize {
     usize::try_from(all).unwrap_or(usize::MAX)
 }
 
-/// What is odd in one record.
+/// The encoding anomalies of one record.
 #[derive(Debug, Default)]
 struct Odd {
     first: Option<(Oddity, usize)>,
@@ -339,7 +339,6 @@ impl Odd {
     }
 }
 
-/// The path of a file as places have it.
 pub(super) fn place_of(file: &LogFile) -> Place {
     Place::file(Arc::clone(file.path()))
 }

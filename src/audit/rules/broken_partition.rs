@@ -22,7 +22,7 @@ pub(super) const RULE: Rule = Rule {
     },
 };
 
-/// What is wrong with its lists.
+/// Checks the replica lists. Returns each possible fault with whether it is present.
 #[inline(always)]
 fn faults(case: &Case<'_>) -> [(bool, &'static str); 12] {
     let view = &case.view;
@@ -35,7 +35,7 @@ fn faults(case: &Case<'_>) -> [(bool, &'static str); 12] {
         (repeats(replicas), "a replica twice"),
         (repeats(isr), "a replica twice in the ISR"),
         (!among_replicas.has_all(isr), "an ISR member that is not a replica"),
-        // Kafka: with eligible leader replicas the last one may leave the ISR.
+        // Kafka: with eligible leader replicas, the last replica may leave the ISR.
         (isr.is_empty() && !case.context.elr, "an empty ISR"),
         (leader < -1, "a leader with a negative id"),
         (leader >= 0 && !in_sync.has(leader), "a leader outside the ISR"),

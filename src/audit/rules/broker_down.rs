@@ -21,7 +21,7 @@ pub(super) const RULE: Rule = Rule {
 
 /// How long a broker may take to come up: 10 minutes, in milliseconds.
 const STARTING: i64 = 600_000;
-/// A cluster that was seen for a shorter time may just have been starting.
+/// A cluster observed for less than this many milliseconds may still be starting.
 const SEEN: i64 = 300_000;
 /// The default of broker.session.timeout.ms.
 const SESSION: i64 = 9000;
@@ -49,7 +49,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     hits.follows("offline", all.offline, offline.map(|(topic, id)| format!("{}-{id}", topic.name())));
     hits.follows("too few in sync", all.read_only, None);
     hits.follows("out of sync", all.out_of_sync, None);
-    // Nothing shows whether a snapshot without a broker is of an outage or of a start.
+    // A snapshot in which all brokers are fenced could show either an outage or a start.
     let unseen = |broker: &Broker| {
         let origin = context.log().origin(broker.fenced_by);
         origin.is_some_and(|o| o.in_checkpoint && context.age(broker.fenced_by) < SEEN)
@@ -63,10 +63,10 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     steps(context, &ids, offline, hits);
 }
 
-/// Since when it is away, and the word before that in a sentence.
+/// Returns a leading verb, if needed, and a phrase saying since when the broker has been unavailable.
 fn state(context: &Context<'_>, broker: &Broker, starting: bool) -> (&'static str, String) {
     let by = broker.fenced_by;
-    // One that registers is fenced until it has caught up.
+    // A newly registered broker is fenced until it has caught up.
     let has_registered = context.image().records().broker(by).is_some()
         && context.log().origin(by).is_some_and(|origin| !origin.in_checkpoint);
     match (starting, has_registered) {
@@ -76,7 +76,7 @@ fn state(context: &Context<'_>, broker: &Broker, starting: bool) -> (&'static st
     }
 }
 
-/// What helps, and what is lost when a disk is.
+/// Adds the fix steps, including the case of a lost disk.
 fn steps(context: &Context<'_>, ids: &[i32], offline: Option<(&Topic, i32)>, hits: &mut Violations<'_>) {
     let (brokers, disks) = match ids {
         [_] => ("broker", "its disk"),
@@ -88,7 +88,7 @@ fn steps(context: &Context<'_>, ids: &[i32], offline: Option<(&Topic, i32)>, hit
     let name = topic.name();
     let view = context.image().partition(partition);
     let alive = view.replicas.iter().any(|id| context.brokers.standing(id) == Standing::Active);
-    // Others that have all records are down as well.
+    // With several ELR members, other complete replicas are down as well.
     let is_only_one = view.elr.len() < 2;
     let when = if is_only_one { "if a disk is lost" } else { "if all disks are lost" };
     let what = if alive {
@@ -107,7 +107,7 @@ fn steps(context: &Context<'_>, ids: &[i32], offline: Option<(&Topic, i32)>, hit
     hits.step(when, what);
 }
 
-/// Whether it registered lately and was not unfenced yet.
+/// Whether the broker registered recently and has not been unfenced yet.
 pub(in crate::audit) fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
     let origin = |at| context.log().origin(at);
     let Some(registered) = origin(broker.registration) else {
@@ -141,7 +141,7 @@ fn is_restarting(context: &Context<'_>, broker: &Broker) -> bool {
     context.age(broker.fenced_by) < SEEN && (broker.in_controlled_shutdown || is_back || all_restarted)
 }
 
-/// What partitions lack without it.
+/// Describes the effect of the broker's absence on partitions.
 fn follows(placed: &Placement<'_>) -> String {
     let offline = placed.first_offline.map(|(topic, id)| {
         let name = format!("{}-{id}", topic.name());

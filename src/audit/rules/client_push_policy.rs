@@ -21,12 +21,12 @@ pub(super) const RULE: Rule = Rule {
 const POLICY: &str = "client.configs.policy.class.name";
 pub(super) const SIZE: &str = "client.configs.max.bytes";
 
-/// Whether a config is about what clients push, which has rules of its own.
+/// Whether a key belongs to client config push, which has its own rules.
 pub(in crate::audit) fn is_of_push(key: Text<'_>) -> bool {
     key == POLICY || key == SIZE
 }
 
-/// Each broker of which it is known with its policy; none where the feature is off.
+/// The policy of each broker whose config is known; `None` if the feature is off.
 pub(super) fn policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
     let mut policies = Vec::new();
     for &broker in context.image().cluster().brokers().keys() {

@@ -16,7 +16,7 @@ pub(super) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let image = context.image();
-    // A prefix is there for what is to come.
+    // Prefixed ACLs are meant to cover future resources.
     let literal = |acl: &&Acl<'_>| acl.pattern == AclPatternType::LITERAL && !acl.is_of_all();
     for acl in context.acls.iter().filter(literal) {
         let name = acl.name.to_str();

@@ -19,12 +19,12 @@ pub(super) const RULE: Rule = Rule {
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let level = context.members().metadata_version;
     if level.is_some_and(|level| level >= CONTROLLERS_UNREGISTER) {
-        // That is for removable-controller.
+        // Reported by removable-controller.
         return;
     }
     let voters = context.members().voters();
     for (id, marking) in context.marks.present() {
-        // To be a voter is an error of its own, and the advice another.
+        // A decommissioned voter is a separate error with different advice.
         if !voters.contains(&id) {
             hits.add_if_room(|| (Id::Controller(id), Some(marking.since), marking.words(context)));
         }

@@ -29,7 +29,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let offset = |record| log.origin(record).map(|origin| origin.offset);
     for (id, marking) in context.marks.iter() {
         let (from, to) = (offset(marking.since), marking.end.and_then(offset));
-        // The epochs that began with this leader while it was marked.
+        // The epochs in which this controller was elected while decommissioned.
         let mut led = led.get(&id).into_iter().flatten().filter(|leader| {
             let began = offset(leader.record);
             began > from && to.is_none_or(|to| began < Some(to))

@@ -30,7 +30,7 @@ pub(super) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let image = context.image();
-    // What format wrote has no default yet: the first leader writes one.
+    // A freshly formatted node has no default yet: the first leader writes one.
     if image.features().level(ELR_VERSION) < 1 || image.provenance().offset < Offset(0) {
         return;
     }

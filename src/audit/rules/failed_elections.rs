@@ -18,7 +18,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// A voter that waits for the others to start fails more often than once.
+/// Some failed elections are normal while a voter waits for the others to start.
 const MANY: i32 = 50;
 /// The last node to be stopped keeps trying for up to five minutes.
 const MANY_AFTER_A_STOP: i32 = 300;

@@ -22,7 +22,7 @@ fn fell(before: &Partition, after: &Partition) -> Option<String> {
     };
     let (old, new) = (before.leader_epoch(), after.leader_epoch());
     let leader = told("leader", old, new).or_else(|| {
-        // From metadata.version 35 on the record gives the epoch.
+        // From metadata.version 35 on, the record contains the epoch.
         let stays = new == old && after.leader() != before.leader();
         stays.then(|| format!("another leader in the same epoch {new}"))
     });

@@ -16,9 +16,9 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// What is too much a day.
+/// The threshold, in bytes per day.
 const MUCH: u64 = 1 << 30;
-/// How long a log must be to tell: an hour, in milliseconds.
+/// The minimum time that the log must cover: an hour, in milliseconds.
 const LONG: i64 = 3_600_000;
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {

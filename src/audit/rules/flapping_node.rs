@@ -18,7 +18,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// Enough processes to see that there are several.
+/// The maximum number of processes or hosts listed.
 const NAMED: usize = 4;
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {

@@ -23,9 +23,9 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// The longest time between two elections that belong together: 15 minutes, in milliseconds.
+/// The maximum gap between elections in one run: 15 minutes, in milliseconds.
 const TOGETHER: i64 = 900_000;
-/// How many are no restart of every controller.
+/// More elections than a restart of every controller explains.
 const MANY: usize = 6;
 /// A controller registers within a minute of its start.
 const START: u64 = 60_000;

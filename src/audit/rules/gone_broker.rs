@@ -41,12 +41,12 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     }
 }
 
-/// Whether a broker has been down for long, and no partition waits for it.
+/// Whether a broker has been down for a long time and no partition depends on it.
 pub(super) fn is_gone(context: &Context<'_>, broker: &Broker, placed: &Placement<'_>) -> bool {
     broker.fenced && !placed.is_needed() && context.age(broker.fenced_by) >= LONG
 }
 
-/// What still hangs on it.
+/// Describes the replicas still assigned to the broker.
 fn left(placed: &Placement<'_>) -> String {
     match placed.first {
         None => "safe to unregister: it has no replicas".to_owned(),

@@ -25,13 +25,13 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     if voters.is_empty() {
         return;
     }
-    // What all others support, and this one may keep from being raised.
+    // The highest level that all brokers and voters support. A non-voter may block the upgrade to it.
     let members = context.members();
     let of_voters = members.controllers.values().filter(|member| voters.contains(&NodeId(member.id)));
     let newest = members.brokers.values().chain(of_voters).map(|member| member.range(METADATA_VERSION).1).min();
     let (mut blocking, mut gone) = (0, Vec::new());
     for controller in context.image().cluster().controllers().values() {
-        // Marked ones have rules of their own.
+        // Decommissioned controllers have their own rules.
         if voters.contains(&NodeId(controller.id)) || controller.mark.is_some() {
             continue;
         }
@@ -54,7 +54,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     }
 }
 
-/// How a registration goes: nothing but the level decides that.
+/// Adds the steps for a stale registration, which depend only on metadata.version.
 fn steps(context: &Context<'_>, gone: &[i32], hits: &mut Violations<'_>) {
     let Some((first, others)) = gone.split_first() else { return };
     let also = match others {

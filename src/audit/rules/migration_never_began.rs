@@ -23,10 +23,10 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// The last level of releases that can migrate: those after it do not tell the state of a migration.
+/// The highest level of the releases that can migrate. Later ones do not record the migration state.
 const LAST: i16 = 21;
 
-/// Whether no migration ever began: the log says so, or says nothing where it would.
+/// Whether no migration ever began: the state is NONE, or absent at a level that would record it.
 pub(super) fn never_began(context: &Context<'_>) -> bool {
     let level = context.members().metadata_version;
     match context.image().migration() {

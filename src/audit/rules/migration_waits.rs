@@ -21,7 +21,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(|context, hits| tell(context, hits, ZkMigrationState::PRE_MIGRATION)),
 };
 
-/// The last level of releases that can migrate, and the one of 3.4.
+/// The highest level of the releases that can migrate.
 const LAST: i16 = 21;
 const OF_3_4: i16 = 8;
 

@@ -20,7 +20,7 @@ pub(super) const RULE: Rule = Rule {
 
 const BYTES: &str = "metadata.log.max.record.bytes.between.snapshots";
 const INTERVAL: &str = "metadata.log.max.snapshot.interval.ms";
-/// The level of 3.4, which was the first to look at the time.
+/// The level of 3.4, the first release with time-based snapshots.
 const OF_3_4: i16 = 8;
 const MINUTE: u64 = 60_000;
 
@@ -39,7 +39,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let after =
         log.batches().filter(|batch| !batch.in_checkpoint() && batch.counts() && batch.header().base_offset >= since);
     let (mut bytes, mut batches) = (0u64, 0u64);
-    // The longest time without a break: the interval begins again with the process.
+    // Find the longest uninterrupted period: a restart resets the snapshot interval.
     let (mut passed, mut from, mut last) = (0i64, None, None);
     let mut pauses: BTreeSet<Offset> = context.growth().silences.iter().map(|silence| silence.after).collect();
     let own = context.growth().registrations.iter().filter(|node| context.own.is_none_or(|(id, _)| id.0 == node.id));

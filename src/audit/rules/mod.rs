@@ -1,5 +1,4 @@
-//! The rules, one a file. A new rule is a file here, and its name twice below: as a module and in
-//! [`RULES`].
+//! The rules, one per file. To add a rule, create its file, declare the module below and list it in [`RULES`].
 
 mod aborted_transaction;
 mod at_min_isr;
@@ -100,7 +99,7 @@ mod wide_acl;
 pub(super) use broker_down::is_starting;
 pub(super) use client_push_policy::is_of_push;
 
-/// What is said of partitions that can never have enough replicas in sync.
+/// The label of partitions that have fewer replicas than min.insync.replicas.
 pub(super) const FEW_REPLICAS: &str = under_min_isr::FEW_REPLICAS.0;
 
 /// The label of recovering partitions that have a replica on a broker that is down.
@@ -108,7 +107,7 @@ pub const REPLICA_DOWN: &str = recovering_partition::MISSES_ONE.0;
 
 use super::Rule;
 
-/// All rules, in the order in which problems of one severity are reported: first what hurts clients.
+/// All rules, in reporting order within a severity. Those that affect clients come first.
 pub const RULES: &[&Rule] = &[
     &server_properties::RULE,
     &old_metadata_version::RULE,
@@ -207,7 +206,7 @@ pub const RULES: &[&Rule] = &[
     &aborted_transaction::RULE,
 ];
 
-/// Rules on a log directory by itself, each with whether it is about the one with the metadata log.
+/// Rules about a single log directory. The flag limits a rule to the directory with the metadata log.
 pub(super) const OF_LOG_DIRS: &[(&Rule, bool)] = &[
     (&foreign_log_directory::RULE, false),
     (&replaced_voter_directory::RULE, true),
@@ -215,14 +214,14 @@ pub(super) const OF_LOG_DIRS: &[(&Rule, bool)] = &[
     (&reserved_topic::RULE, true),
 ];
 
-/// Partitions whose leader would be in a log directory that is not there.
+/// Label and advice for partitions whose leader would be in a missing log directory.
 const OFFLINE: (&str, &str) = (
     "offline",
     "Restore the disk and restart the broker: no other replica is known to be complete. If the disk is lost, so are \
      the records that only it had.",
 );
 
-/// Kinds of partitions that need other advice than the rest of a rule.
+/// Partition categories that need different advice from the rest of their rule.
 pub(super) const OF_KINDS: &[(&Rule, (&str, &str))] = &[
     (&under_min_isr::RULE, under_min_isr::FEW_REPLICAS),
     (&recovering_partition::RULE, recovering_partition::MISSES_ONE),
@@ -230,7 +229,7 @@ pub(super) const OF_KINDS: &[(&Rule, (&str, &str))] = &[
     (&removed_directory::RULE, OFFLINE),
 ];
 
-/// Rules on what somebody has set. It is as old as the setting, and says nothing of when a cluster fell ill.
+/// Rules about settings. Their problems date from the setting, so they do not show when an incident began.
 pub(super) const OF_SETTINGS: &[&Rule] = &[
     &old_metadata_version::RULE,
     &static_config_drift::RULE,
@@ -251,9 +250,9 @@ pub(super) const OF_SETTINGS: &[&Rule] = &[
     &unreplicated_offsets::RULE,
 ];
 
-/// Rules that conclude from what a state does not have: a registration, a topic, a voter, a feature.
+/// Rules that rely on the absence of a registration, topic, voter or feature.
 pub(super) const OF_ABSENCE: &[&Rule] = &[
-    // With the ELR an empty ISR is right, and what is missing may have turned that on.
+    // An empty ISR is valid with ELR, which the missing records may have enabled.
     &broken_partition::RULE,
     &unregistered_broker::RULE,
     &unregistered_voter::RULE,
@@ -302,7 +301,7 @@ mod tests {
             assert!(!rule.title.ends_with('.'), "{id}");
             assert!(rule.title.starts_with(char::is_uppercase), "{id}");
             for text in rule.says {
-                // It continues behind a count: a capital is that of a name, as in ACL.
+                // The text follows a count, so only a name such as ACL may be capitalized.
                 let word = text.split(' ').next().unwrap_or_default();
                 let is_name = word.chars().filter(|c| c.is_uppercase()).count() > 1;
                 assert!(!text.ends_with('.'), "{id}");
@@ -310,7 +309,7 @@ mod tests {
             }
             for text in [rule.meaning, rule.advice] {
                 assert!(text.ends_with('.') && !text.contains("  "), "{id}: {text}");
-                // The name of a command that was broken between lines.
+                // Catches a command name split across lines.
                 assert!(!text.contains("- "), "{id}: {text}");
             }
             assert!(!rule.kafka.is_empty(), "{id}");

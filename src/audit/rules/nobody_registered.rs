@@ -18,7 +18,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// Registrations come seconds after a leader: 5 minutes, in milliseconds.
+/// Nodes normally register seconds after an election. Allow 5 minutes, in milliseconds.
 const LONG: i64 = 300_000;
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {

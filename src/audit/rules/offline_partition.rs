@@ -17,12 +17,12 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// What can become of it, the best first.
+/// The outlook for an offline partition, best first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Fate {
     /// An active controller elects a complete replica.
     Elected,
-    /// A complete replica is up, and Kafka does not look at it.
+    /// A complete replica is up, but Kafka does not consider it.
     Eligible,
     /// An active controller elects one that lacks records.
     Loses,
@@ -75,7 +75,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     }
 }
 
-/// What helps the first partition of a kind.
+/// The fix step for the first partition with this outlook.
 fn help(fate: Fate, case: &Case<'_>) -> String {
     let Candidates { ready, last_known, unclean, .. } = case.candidates();
     let name = format!("{}-{}", case.topic.name(), case.partition.id());
@@ -101,13 +101,13 @@ fn help(fate: Fate, case: &Case<'_>) -> String {
     }
 }
 
-/// Whether one of those that are alive and lack records is elected.
-// Kafka: ReplicationControlManager.maybeElectUncleanLeaders looks every few minutes.
+/// Whether an unclean election will pick a live replica that lacks records.
+// Kafka: ReplicationControlManager.maybeElectUncleanLeaders runs every few minutes.
 fn loses(case: &Case<'_>, unclean: &[i32]) -> bool {
     !unclean.is_empty() && case.context.unclean.of_topic(case.topic)
 }
 
-/// Who may lead it next, and at what price.
+/// Describes which replica can lead next, and whether records would be lost.
 fn next(case: &Case<'_>) -> String {
     let Candidates { ready, awaited, last_known, unclean } = case.candidates();
     let named = |ids: &[i32]| case.context.brokers.words(ids.iter().copied());

@@ -19,7 +19,7 @@ pub(super) const RULE: Rule = Rule {
 // Kafka: ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE.
 const BLOCK: i64 = 1000;
 
-/// How many odd steps are kept; the rest is counted.
+/// How many irregular steps are kept; the rest are only counted.
 const KEPT: usize = 1000;
 
 #[derive(Debug, Default)]
@@ -34,7 +34,7 @@ impl Watcher for Blocks {
             return;
         };
         let step = after.saturating_sub(*before);
-        // One that falls or stays cannot apply, and reading says so.
+        // An id that does not increase is already reported by the replay.
         if step <= 0 || step.checked_rem(BLOCK) == Some(0) {
             return;
         }

@@ -33,7 +33,7 @@ pub(super) const RULE: Rule = Rule {
     },
 };
 
-/// Those that are added and not in sync yet.
+/// The adding replicas that are not in sync yet.
 fn awaited(case: &Case<'_>) -> impl Iterator<Item = i32> {
     let in_sync = Among::of(case.view.isr);
     let adding = case.view.adding.iter();

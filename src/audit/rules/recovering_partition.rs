@@ -2,7 +2,7 @@ use crate::audit::{Check, Context, Rule};
 use crate::image::{Partition, Topic};
 use crate::problem::{RuleCode, Severity};
 
-/// A replica that may have what the leader lacks, and what to do with it.
+/// Label and advice for a stopped replica that may have records the leader lacks.
 pub(super) const MISSES_ONE: (&str, &str) = (
     "a replica is down",
     "back up these partitions on the stopped brokers before you start them: they truncate to the new leader. Then \
@@ -28,7 +28,8 @@ pub(super) const RULE: Rule = Rule {
     },
 };
 
-/// A single replica loses nothing. A leader that has just restarted may be the previous one: unclean-election checks that.
+/// A single replica loses nothing. A leader that has just restarted may be the previous one: unclean-election checks
+/// that.
 pub(super) fn is_reported(context: &Context<'_>, topic: &Topic, partition: &Partition) -> bool {
     partition.is_recovering()
         && partition.replica_count() > 1

@@ -55,7 +55,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     if !is_reached {
         hits.step(None, "start a broker of the release that allowed the value, then change it there");
     } else if image.quorum().voter_ids().iter().any(|id| image.cluster().brokers().contains_key(&id.0)) {
-        // Kafka: a process that is both ends with its broker.
+        // Kafka: a combined node exits when its broker fails.
         let what = "the controllers are brokers, too: start them first with process.roles=controller, and only the \
                     controller listener in listeners";
         hits.step(None, what);

@@ -20,7 +20,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let Some((node, _)) = context.own else { return };
     let image = context.image();
     let quorum = image.quorum();
-    // A broker continues without a vote.
+    // A node that is also a broker stays in use without a vote.
     if quorum.voter_ids().contains(&node) || image.cluster().brokers().contains_key(&node.0) {
         return;
     }

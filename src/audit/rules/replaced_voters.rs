@@ -16,7 +16,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// Voters of the one set that are not in the other. A voter is a node with one certain directory.
+/// The voters in `one` but not in `other`, compared by node id and directory id.
 fn beyond<'a>(one: &'a VoterSet, other: &VoterSet) -> Vec<&'a Voter> {
     let is_in = |voter: &Voter| {
         let mut others = other.voters.iter();
@@ -26,7 +26,7 @@ fn beyond<'a>(one: &'a VoterSet, other: &VoterSet) -> Vec<&'a Voter> {
 }
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    // Sets between the two may be missing.
+    // Intermediate voter sets may be in the missing records.
     if context.missing.is_some() {
         return;
     }

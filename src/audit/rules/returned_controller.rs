@@ -16,7 +16,7 @@ pub(super) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     for (id, marking) in context.marks.iter() {
-        // A removal is what the mark waits for.
+        // Unregistration is the expected end of a decommission.
         let Some(end) = marking.end.filter(|end| context.image().records().controller(*end).is_some()) else {
             continue;
         };

@@ -38,7 +38,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     }
 }
 
-/// Something wrong in the file, and what helps.
+/// A mistake in the file, and its fix.
 struct Fault {
     what: String,
     fix: String,
@@ -82,7 +82,7 @@ fn roles(file: &ServerProperties) -> Option<Fault> {
     }
 }
 
-/// The voters of a static quorum are nowhere but in the files.
+/// A static quorum gets its voters only from the config files.
 fn no_voters(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
     let image = context.image();
     let last = image.quorum().leaders().last().filter(|last| !last.voters.is_empty())?;
@@ -135,7 +135,7 @@ fn addresses(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
     })
 }
 
-/// Users are in the metadata log, which a controller reads once there is a leader.
+/// SCRAM users are in the metadata log, which a controller reads only once there is a leader.
 fn login(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
     let mechanism = file.get("sasl.mechanism.controller.protocol").filter(|value| value.trim().starts_with("SCRAM"))?;
     let listener = list(file, "controller.listener.names").and_then(|names| names.first().copied());

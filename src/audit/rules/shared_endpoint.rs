@@ -21,12 +21,12 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// Where nodes of one kind listen, and who was there first.
+/// Maps each address to the first node that claimed it.
 #[derive(Default)]
 struct Taken(BTreeMap<(String, u16), (i32, RecordRef)>);
 
 impl Taken {
-    /// Takes the addresses of a node. Returns the first that another one has, with that one.
+    /// Claims a node's addresses. Returns the first one that is already taken, with its owner and the owner's record.
     fn take(
         &mut self,
         (id, record): (i32, RecordRef),
@@ -98,7 +98,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         return;
     }
     hits.weigh(Severity::Info);
-    // In a static quorum only registrations tell. Those that left it may have had any address.
+    // In a static quorum, only registrations contain addresses. Those of former voters do not matter.
     let voters = image.quorum().voter_ids();
     for controller in image.cluster().controllers().values() {
         let record = image.records().controller(controller.registration);
@@ -120,7 +120,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     }
 }
 
-/// What helps brokers at one address: whether one is gone decides that.
+/// Adds the fix steps for brokers that share an address, depending on whether one is down.
 fn of_brokers(context: &Context<'_>, ids: &[i32], hits: &mut Violations<'_>) {
     let down: Vec<i32> = ids.iter().copied().filter(|id| context.brokers.is_down(*id)).collect();
     let apart =

@@ -17,7 +17,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::Log(|| Box::new(First::default())),
 };
 
-/// The first state that the log sets.
+/// The first migration state in the log.
 #[derive(Debug, Default)]
 struct First(Option<(i8, RecordRef)>);
 
@@ -54,7 +54,7 @@ impl Watcher for First {
     }
 }
 
-/// Whether nothing is here that could come from ZooKeeper.
+/// Whether the state contains nothing that could have come from ZooKeeper.
 pub(super) fn copied_nothing(context: &Context<'_>) -> bool {
     let image = context.image();
     image.topics().is_empty() && image.configs().iter().next().is_none() && image.cluster().brokers().is_empty()

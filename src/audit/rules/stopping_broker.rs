@@ -17,12 +17,12 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// For how long a broker has been in controlled shutdown, in milliseconds; none when it is not in one.
+/// Milliseconds that the broker has been in controlled shutdown; `None` if it is not shutting down.
 pub(super) fn lasts(context: &Context<'_>, broker: &Broker) -> Option<i64> {
     (broker.in_controlled_shutdown && !broker.fenced).then(|| context.age(broker.shutdown_by))
 }
 
-/// What a broker leads still, in words.
+/// Describes how many partitions the broker still leads.
 pub(super) fn leads(placed: &Placement<'_>) -> String {
     match placed.leads {
         0 => "no longer leads any partition".to_owned(),

@@ -21,7 +21,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// How long is too long: 10 minutes, in milliseconds.
+/// The threshold: 10 minutes, in milliseconds.
 pub(super) const LONG: i64 = 600_000;
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {

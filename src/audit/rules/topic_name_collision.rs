@@ -18,7 +18,7 @@ pub(super) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let topics = context.image().topics();
-    // Of names that collide at least one has an underscore, and they are the same with dots for underscores.
+    // Colliding names are equal once underscores become dots, so at least one of them has an underscore.
     let mut unified: HashMap<String, Vec<&Arc<Topic>>> = HashMap::new();
     for topic in topics.iter().filter(|topic| topic.name().contains('_') && topics.is_named(topic)) {
         let dotted = unified.entry(topic.name().replace('_', "."));

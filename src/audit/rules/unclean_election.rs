@@ -14,14 +14,14 @@ pub(super) const RULE: Rule = Rule {
     check: Check::Log(|| Box::new(PastOfPartitions::new(elected, loses_nothing).with_help(save))),
 };
 
-/// A leader that begins to recover was elected without all records.
+/// A partition that starts recovering had an unclean election.
 fn elected(before: &Partition, after: &Partition) -> Option<String> {
     let begins = after.is_recovering() && !before.is_recovering();
     begins.then(|| format!("{} was elected", after.leader()))
 }
 
-/// What a replica that is still down has, and drops when it starts.
-// Kafka: a follower cuts its log to that of the leader.
+/// Advises backing up a replica that is still down and will drop records when it starts.
+// Kafka: a follower truncates its log to match the leader's.
 fn save(context: &Context<'_>, befallen: &Befallen) -> Option<String> {
     let image = context.image();
     let topic = image.topics().by_id(befallen.topic)?;
@@ -33,7 +33,7 @@ fn save(context: &Context<'_>, befallen: &Befallen) -> Option<String> {
     Some(format!("back up the directory {name} on broker {down} before you start it: it truncates to the new leader"))
 }
 
-/// Whether the last replica that led came back, or another rule reports it already.
+/// Whether the only replica or the last leader was elected, or another rule already reports the election.
 fn loses_nothing(context: &Context<'_>, befallen: &Befallen) -> bool {
     let Befallen { topic, before, after, .. } = befallen;
     let image = context.image();

@@ -2,7 +2,7 @@ use crate::analysis::ConfigSource;
 use crate::audit::{Check, Lacks, Rule};
 use crate::problem::{RuleCode, Severity};
 
-/// A kind of its own, and what helps there.
+/// Label and advice for partitions with fewer replicas than min.insync.replicas.
 pub(super) const FEW_REPLICAS: (&str, &str) = (
     "too few replicas",
     "set min.insync.replicas no higher than the number of replicas, or add replicas with kafka-reassign-partitions.sh",

@@ -18,7 +18,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// From here ACLs may name ranges of addresses.
+/// The first level at which ACLs may use CIDR ranges.
 // Kafka: MetadataVersion.isCidrAclSupported.
 const RANGES: i16 = 32;
 
@@ -32,7 +32,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     }
 }
 
-/// Why no client has such a host, or only with newer brokers.
+/// Returns why `host` matches no client, or matches only on newer brokers.
 fn unmatched(host: &str, level: i16) -> Option<String> {
     if host == "*" {
         return None;

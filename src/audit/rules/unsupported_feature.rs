@@ -39,7 +39,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let controllers = controllers.map(|m| (Id::Controller(m.id), m));
     let mut finalised: Vec<(&str, i16)> =
         members.metadata_version.iter().map(|level| (METADATA_VERSION, *level)).collect();
-    // That one is decided by voters, and not kept by registrations.
+    // kraft.version is decided by the voters, not by registrations.
     let others = members.features.iter().map(|(name, level)| (&**name, *level));
     finalised.extend(others.filter(|(name, _)| *name != KRAFT_VERSION));
     let voters = context.image().quorum().voter_ids();
@@ -51,7 +51,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             hits.add(&key, member.registration, short.join(", "));
             match key {
                 Id::Broker(_) => of_brokers.push(member.id),
-                // The quorum needs a voter.
+                // Do not advise unregistering a voter.
                 _ if voters.contains(&NodeId(member.id)) => {}
                 _ => of_controllers.push(member.id),
             }
@@ -71,13 +71,13 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     }
 }
 
-/// What a node says of a level that it does not support.
+/// Describes the mismatch if the node does not support `level`.
 fn lacks(member: &Member, name: &str, level: i16) -> Option<String> {
     let (min, max) = member.range(name);
     if (min..=max).contains(&level) {
         return None;
     }
-    // A registration that leaves out what its release has was not written by Kafka, and shows nothing.
+    // A registration that omits a feature of its release was not written by Kafka and proves nothing.
     let release = levels::first_release(member.range(METADATA_VERSION).1);
     let knows = release.and_then(|release| features::supported_range(name, release));
     if !member.ranges.contains_key(name) && knows.is_some() {

@@ -15,7 +15,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// The least that Kafka accepts, of either mechanism.
+/// Kafka's minimum iteration count for both mechanisms.
 const LEAST: i32 = 4096;
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {

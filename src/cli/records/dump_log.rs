@@ -1,7 +1,6 @@
-//! `--format dump-log`: what kafka-dump-log 4.4.0 prints with `--cluster-metadata-decoder`, to the byte.
+//! `--format dump-log`: the output of kafka-dump-log 4.4.0 with `--cluster-metadata-decoder`, byte for byte.
 //!
-//! Where that tool dies with a stack trace this one continues, and says so in a line that begins with
-//! [`OURS`]; no line of Kafka's begins so.
+//! Where that tool crashes, this one continues and prints a line starting with [`OURS`], a prefix Kafka never uses.
 // Kafka: DumpLogSegments.
 
 use super::jsonl::Repeats;
@@ -21,13 +20,12 @@ use std::fmt;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// How a line begins that kafka-dump-log does not have.
+/// The prefix of lines that kafka-dump-log does not print.
 const OURS: &str = "kraftlens: ";
 
-/// Writes Kafka's lines.
 pub(super) struct DumpLog {
     reveal: bool,
-    /// Whether a terminal shows the lines: then nothing in them may act on it.
+    /// Whether output goes to a terminal, so that control characters must be escaped.
     terminal: bool,
     /// Whether kafka-dump-log would have died by now.
     died: AtomicBool,
@@ -38,7 +36,7 @@ impl DumpLog {
         Self { reveal, terminal, died: AtomicBool::new(false) }
     }
 
-    /// A line of our own; the first that Kafka does not get past says so.
+    /// Reports an error that is fatal to kafka-dump-log. The first one notes that the tool ends there.
     fn ours(&self, what: impl fmt::Display, out: &mut String) {
         let end = if self.died.swap(true, Ordering::Relaxed) { "" } else { "; kafka-dump-log ends here" };
         out.push_str(&format!("{OURS}{what}{end}\n"));
@@ -52,7 +50,7 @@ impl DumpLog {
         }
     }
 
-    /// Adds JSON with names from the input in it.
+    /// Appends JSON that may contain input text, escaping it on a terminal.
     fn json(&self, out: &mut String, write: impl FnOnce(&mut String)) {
         if self.terminal {
             let mut json = String::new();
@@ -122,13 +120,13 @@ impl DumpLog {
         }
     }
 
-    /// A control record at which Kafka dies in the middle of the line.
+    /// Reports a control record on which Kafka crashes mid-line.
     fn dead_end(&self, fault: &ControlFault, out: &mut String) {
         out.push('\n');
         self.ours(fault, out);
     }
 
-    /// The one record of an uncompressed batch of magic 0 or 1.
+    /// Writes the single record of an uncompressed batch with magic 0 or 1.
     fn legacy(&self, batch: &Batch<'_>, out: &mut String) {
         let header = batch.header();
         let message = (header.codec() == Codec::None).then(|| legacy::Message::parse(batch.bytes())).flatten();
@@ -155,7 +153,7 @@ fn length(bytes: Option<&[u8]>) -> i64 {
     bytes.map_or(-1, |bytes| bytes.len() as i64)
 }
 
-/// Kafka's name for what the times of a batch mean.
+/// Kafka's name for the batch's timestamp type.
 fn time_type(batch: &Batch<'_>) -> &'static str {
     match (batch.header().magic, batch.header().timestamp_type()) {
         (0, _) => "NoTimestampType",
@@ -164,7 +162,7 @@ fn time_type(batch: &Batch<'_>) -> &'static str {
     }
 }
 
-/// Text with what a terminal would act on written out. Backslashes stay: they are JSON's.
+/// Escapes text for a terminal, but keeps backslashes because they are JSON escapes.
 fn visible(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for part in text.split_inclusive('\\') {
@@ -270,9 +268,9 @@ impl Form for DumpLog {
 
     fn fault(&mut self, batch: &Batch<'_>, fault: &RecordFault, out: &mut String) {
         match fault.what {
-            // Said with the batch.
+            // Already reported with the batch.
             _ if matches!(batch.header().codec(), Codec::Unknown(_)) => {}
-            // It may only be larger than what is allowed here.
+            // The batch may just exceed our size limit, so Kafka might still read it.
             RecordProblem::NotInflated => out.push_str(&format!("{OURS}{fault}\n")),
             _ => self.ours(fault, out),
         }
@@ -284,7 +282,7 @@ impl Form for DumpLog {
         if tail.is_empty() {
             return;
         }
-        // Kafka: FileLogInputStream ends quietly where no magic fits or the batch is cut.
+        // Kafka: FileLogInputStream stops silently if the tail is too short for a magic or the batch is truncated.
         let size = tail.get(8..12).and_then(|b| Some(i32::from_be_bytes(*b.first_chunk()?)));
         let quiet = match size {
             Some(size) if tail.len() >= 18 => size >= 14 && (size as u64).saturating_add(12) > tail.len() as u64,

@@ -1,4 +1,4 @@
-//! `--follow`: shows records as they come.
+//! `--follow`: prints records as they are appended.
 
 use super::select::Selection;
 use super::walk::{Growth, Printer, walk_on};
@@ -11,7 +11,7 @@ use crate::record_text::transactions::Transactions;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Continues after the records that were there, until it is time to end; shows what was found in what came.
+/// Prints new records until following ends, and returns the problems found.
 pub(super) fn go_on(
     following: &mut Following,
     selection: &Selection,
@@ -68,7 +68,7 @@ fn within<'l>(log: &'l Log, batches: &Range<usize>) -> impl Iterator<Item = crat
     batches.clone().filter_map(|index| log.batch(index))
 }
 
-/// The file with the last batch.
+/// The path of the last segment.
 fn last_file(log: &Log) -> Option<Arc<std::path::Path>> {
     let file = log.segments().last()?;
     Some(Arc::clone(file.path()))

@@ -1,4 +1,4 @@
-//! `--format jsonl`: an object a line for each batch, record and problem; docs/json.md describes them.
+//! `--format jsonl`: one line per batch, record and problem. See docs/json.md.
 
 use super::raw;
 use super::walk::Form;
@@ -16,11 +16,10 @@ use crate::schema::{self, Schemas};
 use crate::text::Append as _;
 use std::fmt::Display;
 
-/// Writes lines of JSON.
 pub(super) struct JsonLines {
     reveal: bool,
     raw: bool,
-    /// The path of the file at hand, as JSON.
+    /// The current file's path, as a JSON string.
     file: String,
 }
 
@@ -30,12 +29,12 @@ impl JsonLines {
     }
 }
 
-/// Parts of the line before, which the next line of the same batch mostly repeats.
+/// Cached parts of the previous line, which the next line in the batch usually repeats.
 #[derive(Default)]
 pub(super) struct Repeats {
-    /// From the epoch to the version, by timestamp, apiKey and version.
+    /// The keys from `epoch` to `version`, cached by timestamp, apiKey and version.
     head: Memo<(Timestamp, i16, i16)>,
-    /// The fields that a record does not hold, by apiKey, version and tags.
+    /// The absent fields, cached by apiKey, version and tags.
     absent: Memo<(i16, i16, u32)>,
 }
 
@@ -43,7 +42,7 @@ pub(super) struct Repeats {
 struct Memo<K>(Option<K>, String);
 
 impl<K: PartialEq> Memo<K> {
-    /// The text for a key, written unless the key is that of the last call.
+    /// Returns the cached text, calling `write` first if `key` is `None` or has changed.
     fn text(&mut self, key: Option<K>, write: impl FnOnce(&mut String)) -> &str {
         if key.is_none() || key != self.0 {
             self.1.clear();
@@ -151,7 +150,7 @@ fn add_bool(out: &mut String, key: &str, value: bool) {
     out.add(key).add(if value { "true" } else { "false" });
 }
 
-/// The line of a record, but for its closing brace.
+/// A record's line, without the closing brace.
 struct Line<'s, 'w, 'l> {
     step: &'s Step<'w, 'l>,
     reveal: bool,
@@ -223,7 +222,7 @@ impl Line<'_, '_, '_> {
         }
     }
 
-    /// From the epoch to the version.
+    /// Writes the keys from `epoch` to `version`.
     fn head(&self, frame: Option<Frame<'_>>, out: &mut String) {
         let Step { batch, record, content, time, .. } = self.step;
         let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header().is_control());
@@ -258,7 +257,7 @@ impl Line<'_, '_, '_> {
         }
     }
 
-    /// Whether bytes without a field that names them are not shown.
+    /// Whether to redact bytes outside any known field.
     fn hides_bytes(&self, key: Option<i16>) -> bool {
         !self.reveal && secrecy::hides_bytes(self.step.batch.is_crc_right(), key)
     }
@@ -267,7 +266,7 @@ impl Line<'_, '_, '_> {
         !self.reveal && secrecy::hides_control_bytes(self.step.batch, self.step.record)
     }
 
-    /// What metadata records do not have, left out when it is not there.
+    /// Writes the key, attributes, timestamp delta and headers if present. Metadata records normally have none.
     fn frame(&self, out: &mut String, is_control: bool) {
         let record = self.step.record;
         let hidden = !self.reveal && !self.step.batch.is_crc_right();
@@ -340,7 +339,7 @@ impl Line<'_, '_, '_> {
         }
     }
 
-    /// A record as a given schema has it, or an assumed one.
+    /// Writes a record decoded with a user-supplied or assumed schema.
     fn given(&self, out: &mut String, given: &DecodedRecord<'_>, hidden: bool) {
         let Some(decoded) = given.decoded() else {
             return;
@@ -391,7 +390,7 @@ impl Line<'_, '_, '_> {
         }
     }
 
-    /// The value as it is there.
+    /// Writes the undecoded value.
     fn value(&self, out: &mut String, hidden: bool) {
         out.push_str(",\"value\":");
         match self.step.record.value() {
@@ -401,7 +400,7 @@ impl Line<'_, '_, '_> {
     }
 }
 
-/// Everything as it is.
+/// Exact JSON without redaction.
 const SHOWN: Json = Json { exact: true, hide: None };
 
 fn fields(out: &mut String, data: &Struct<'_>, hide: Option<Hide>, hides_bytes: bool) {
@@ -410,14 +409,14 @@ fn fields(out: &mut String, data: &Struct<'_>, hide: Option<Hide>, hides_bytes: 
     unknown_tags(data, hides_bytes, out);
 }
 
-/// The fields that a record does not hold: those left out, with what that means, and those of other versions.
+/// Writes the absent fields: omitted tagged fields with their defaults, and fields not in this version.
 fn absent(layout: &schema::Struct, version: i16, tags: u32, out: &mut String) {
     let mut joint = ",\"defaults\":{\"";
     let is_left_out = |tag| tags.checked_shr(tag).unwrap_or(0) & 1 == 0;
     for field in layout.fields.iter().filter(|field| field.is_tagged(version) && field.tag.is_none_or(is_left_out)) {
         out.add(joint).add(&field.json_name).add("\":");
         joint = ",\"";
-        // What the schema says is no secret.
+        // Schema defaults are not secret.
         SHOWN.value(dynamic::default(field), out);
     }
     out.push_str(if joint == ",\"" { "}" } else { "" });
@@ -447,7 +446,7 @@ fn add_number(out: &mut String, key: &str, number: Option<i16>) {
     };
 }
 
-/// Adds bytes in base64, or what represents them.
+/// Appends bytes in base64, or the redaction placeholder.
 fn add_bytes(out: &mut String, bytes: &[u8], hidden: bool) {
     match hidden {
         true => {

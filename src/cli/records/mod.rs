@@ -102,13 +102,13 @@ pub(crate) fn run(args: &RecordsArgs, common: &Common, console: &mut Console<'_>
     if args.from == Some(Start::End) && !args.follow {
         return Err(usage("--from end needs --follow"));
     }
-    // What makes no sense is refused before anything is read.
+    // Validate the arguments before reading anything.
     args.selection(common.schemas(), [None; 2])?;
     let follow = || Following::open(&args.path, common, Base::Earliest);
     let mut following = args.follow.then(follow).transpose()?;
     let log = match &following {
         Some(following) => Arc::clone(following.followed.log()),
-        // An older snapshot knows the names of topics that are gone since, and comes before the log.
+        // An older snapshot precedes the log and has the names of topics deleted since.
         None => common.open_from(&args.path, Base::Earliest)?,
     };
     let at = |when: Option<When>| when.map(|when| when.moment(&args.path, common)).transpose();
@@ -157,7 +157,7 @@ fn files(log: &Log) -> Vec<&LogFile> {
     files.iter().collect()
 }
 
-/// Whether the log has every offset from 0 up to here in batches that count.
+/// Whether applied batches cover every offset in `0..end`.
 fn holds_all_below(log: &Log, end: Offset) -> bool {
     let mut next = Offset(0);
     for batch in log.batches().filter(|batch| !batch.in_checkpoint()) {
@@ -169,7 +169,7 @@ fn holds_all_below(log: &Log, end: Offset) -> bool {
         }
         next = batch.header().next_offset();
     }
-    // The 0-0 snapshot holds what no log does.
+    // The 0-0 snapshot contains records that are not in the log.
     end.0 > 0 && next >= end
 }
 

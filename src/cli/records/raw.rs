@@ -1,4 +1,4 @@
-//! `--raw`: every byte of a batch header and of a record beside what it is there for.
+//! `--raw`: every byte of a batch header or record, next to the field it encodes.
 
 use crate::cli::console::{Paint, Tone};
 use crate::log::Batch;
@@ -9,10 +9,9 @@ use crate::record_text::secrecy::REDACTED;
 use crate::text::{Append, Escaped, Hex};
 use std::fmt::Write as _;
 
-/// Bytes in a line of text.
+/// Bytes per line.
 const WIDTH: usize = 12;
 
-/// The header, for people.
 pub(super) fn header_text(batch: &Batch<'_>, paint: Paint, out: &mut String) {
     header(batch).iter().for_each(|part| line(part, paint, out));
 }
@@ -22,7 +21,6 @@ pub(super) fn header_json(batch: &Batch<'_>, out: &mut String) {
     objects(&header(batch), out.add(",\"raw\":"));
 }
 
-/// A record, for people.
 pub(super) fn record_text(step: &Step<'_, '_>, reveal: bool, paint: Paint, out: &mut String) {
     if step.batch.is_inflated() {
         let text = "    positions are relative to the decompressed batch";
@@ -70,7 +68,7 @@ fn objects(parts: &[Part<'_>], out: &mut String) {
         add_string(out.add(if n == 0 { "{\"path\":" } else { ",{\"path\":" }), &part.path);
         out.add(",\"position\":").number(part.position).add(",\"length\":").number(part.length);
         match part.bytes {
-            // The parts have the bytes, each shown or not.
+            // The subfields carry the bytes and are redacted individually.
             _ if part.has_parts => out.add(",\"hex\":null}"),
             Some(bytes) => out.add(",\"hex\":\"").add(&Hex(bytes).to_string()).add("\"}"),
             None => out.add(",\"hex\":\"").add(REDACTED).add("\"}"),

@@ -1,4 +1,4 @@
-//! Which records are wanted: by type, by object, by offset and by time.
+//! Selects records by type, object, offset and time.
 
 use crate::cli::when::{When, when};
 use crate::log::Moment;
@@ -8,18 +8,18 @@ use crate::record_text::{Content, Step};
 use crate::schema::Schemas;
 use crate::text::distance;
 
-/// What is wanted. Every part that is given has to fit.
+/// A record filter. All given conditions must match.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Selection {
     pub(super) types: Vec<TypeChoice>,
     pub(super) object: Option<Query>,
     pub(super) from: Option<Moment>,
-    /// Included.
+    /// Inclusive.
     pub(super) to: Option<Moment>,
 }
 
 impl Selection {
-    /// Whether nothing is left out.
+    /// Whether every record is selected.
     pub(super) fn is_all(&self) -> bool {
         self.types.is_empty() && self.object.is_none() && self.from.is_none() && self.to.is_none()
     }
@@ -42,15 +42,14 @@ impl Selection {
     }
 }
 
-/// Where to begin.
+/// The value of `--from`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Start {
     At(When),
-    /// Behind the last record that is there.
+    /// After the last existing record.
     End,
 }
 
-/// Reads where to begin.
 pub(super) fn start(text: &str) -> Result<Start, String> {
     if text == "end" { Ok(Start::End) } else { when(text).map(Start::At) }
 }
@@ -80,7 +79,7 @@ impl TypeChoice {
     }
 }
 
-/// A name in the one form that all spellings share: `TOPIC_RECORD`, `TopicRecord` and `topic` are one.
+/// Normalizes a type name so that `TOPIC_RECORD`, `TopicRecord` and `topic` are equal.
 fn plain(name: &str) -> String {
     let mut name: String = name.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect();
     for end in ["record", "message"] {
@@ -108,7 +107,7 @@ fn known_types(schemas: &Schemas) -> impl Iterator<Item = (&str, TypeChoice)> {
         .chain(control.chain(others).map(|(name, kind)| (name, TypeChoice::Control(kind))))
 }
 
-/// Reads a type: Kafka's name, the schema's, an apiKey, or `control:` and a number.
+/// Parses a record type: Kafka's name, the schema name, an apiKey, or `control:` and a number.
 pub(super) fn parse_type(text: &str, schemas: &Schemas) -> Result<TypeChoice, String> {
     let text = text.trim();
     if let Ok(key) = text.parse::<i16>() {

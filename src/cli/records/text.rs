@@ -1,4 +1,4 @@
-//! `--format text`: a line a batch and a line a record, for people.
+//! `--format text`: one human-readable line per batch and per record.
 
 use super::jsonl::Repeats;
 use super::raw;
@@ -13,20 +13,19 @@ use crate::record_text::{Content, Line, Step};
 use crate::text::{Append as _, ByteSize, Escaped, Rfc3339, Thousands};
 use std::fmt;
 
-/// Writes lines for people.
 pub(super) struct Text {
     paint: Paint,
     reveal: bool,
-    /// Whether each NoOp record has its line.
+    /// Whether each NoOp record gets its own line.
     noops: bool,
     /// Whether bytes are shown as well.
     raw: bool,
-    /// The line of a batch of NoOps, until a record of it is shown, and whether some were folded.
+    /// The line of a NoOp batch, deferred until one of its records is shown, and whether any were folded.
     waiting: Option<(String, bool)>,
     run: Option<Run>,
 }
 
-/// NoOp records in a row.
+/// A run of consecutive NoOp records.
 struct Run {
     count: u64,
     first: (Offset, Timestamp),
@@ -51,7 +50,7 @@ impl Text {
         out.add(&self.paint.text(Tone::Quiet, line)).add("\n");
     }
 
-    /// Writes the line of a batch that had no records, when it ends.
+    /// Writes the deferred batch line if none of its records were shown or folded.
     fn end_batch(&mut self, out: &mut String) {
         if let Some((line, false)) = self.waiting.take() {
             self.unfold(out);
@@ -184,7 +183,7 @@ impl Form for Text {
     }
 
     fn problem(&mut self, problem: &Problem, out: &mut String) {
-        // Its batch says so itself.
+        // The batch line already reports these.
         if matches!(problem.code, Code::CrcMismatch | Code::UnsupportedMagic) {
             return;
         }
@@ -215,12 +214,11 @@ impl Form for Text {
     }
 }
 
-/// Whether it is trusted and applied.
 fn is_usual(batch: &Batch<'_>) -> bool {
     batch.is_trusted() && batch.counts()
 }
 
-/// Whether there are records in it and all of them are NoOps.
+/// Whether the batch is non-empty and contains only NoOp records.
 fn holds_only_noops(batch: &Batch<'_>) -> bool {
     let is_noop = |value: &[u8]| Frame::parse(value).is_ok_and(|frame| frame.api_key == 20);
     let mut records = batch.records().peekable();

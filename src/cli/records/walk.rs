@@ -1,5 +1,5 @@
-//! The walk over the batches and records of a log that every form of output shares: what is read, which
-//! of it is wanted, and what was found on the way.
+//! The walk over batches and records that all output formats share. It decodes and filters records and collects
+//! problems.
 
 use super::jsonl::Repeats;
 use super::select::Selection;
@@ -19,42 +19,41 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Records that are written before they are printed, and bytes of them: names may be long.
+/// Limits on the records formatted per round, by count and, since names can be long, by size.
 const AT_ONCE: usize = 1 << 12;
 const BYTES_AT_ONCE: u64 = 1 << 19;
-/// Records that one thread writes at once.
+/// The number of records a thread formats at a time.
 const CHUNK: usize = 1 << 8;
 
-/// A form of output: what it has to say of each thing that the walk comes by.
+/// An output format, with a callback for each item of the walk.
 pub(super) trait Form: Sync {
-    /// A file begins.
+    /// Called at the start of a file.
     fn file(&mut self, file: &LogFile, out: &mut String);
-    /// A batch begins that has something to show.
+    /// Called at the start of a batch that is shown.
     fn batch(&mut self, batch: &Batch<'_>, out: &mut String);
-    /// The line of a record. Many threads write them, so that nothing may depend on the one before.
+    /// Formats a record. Called from many threads, so it must not depend on the previous record.
     fn record(&self, step: &Step<'_, '_>, repeats: &mut Repeats, out: &mut String);
-    /// Whether a record has no line of its own, and is counted with others like it.
+    /// Whether a record is folded into a count instead of getting its own line.
     fn is_counted(&self, _: &Step<'_, '_>) -> bool {
         false
     }
-    /// Such a record comes.
+    /// Called for each folded record.
     fn count(&mut self, _: Offset, _: Timestamp) {}
-    /// Lines of records come.
+    /// Called before a run of record lines.
     fn before_lines(&mut self, _: &mut String) {}
-    /// A record that cannot be read, or records that are not what the batch says.
+    /// Called for an unreadable record, or records that do not match the batch header.
     fn fault(&mut self, batch: &Batch<'_>, fault: &RecordFault, out: &mut String);
-    /// Something wrong with the bytes, at its place between the batches.
+    /// Called for a byte-level problem, at its position between batches.
     fn problem(&mut self, problem: &Problem, out: &mut String);
-    /// A file ends with these bytes after its last batch.
+    /// Called at the end of a file, with the bytes after its last batch.
     fn file_end(&mut self, file: &LogFile, tail: &[u8], out: &mut String);
-    /// The log that is followed was cut, or another is in its place: what was shown from there on does not
-    /// count.
+    /// Called when the followed log is truncated or replaced, which invalidates the output from that offset on.
     fn parted(&mut self, parted: &Diverged, out: &mut String);
-    /// Everything was shown.
+    /// Called after the last item.
     fn finish(&mut self, _: &mut String) {}
 }
 
-/// Prints what a form has to say.
+/// An output format and its destination.
 pub(super) struct Printer<'o> {
     pub(super) form: Box<dyn Form>,
     pub(super) out: &'o mut dyn Write,
@@ -68,16 +67,16 @@ impl Printer<'_> {
     }
 }
 
-/// What a walk leaves.
+/// The result of a walk.
 #[derive(Debug, Default)]
 pub(super) struct Walked {
-    /// What was found in the records, shown or not.
+    /// Problems found in any record, shown or not.
     pub(super) problems: Problems,
     /// How many records were shown.
     pub(super) shown: u64,
 }
 
-/// Walks these files of a log, shows what is wanted, and shows how much that was and what was found.
+/// Prints the selected records of `files`. Returns their count and the problems found.
 pub(super) fn walk<'l>(
     log: &'l Log,
     files: &[&'l LogFile],
@@ -94,20 +93,20 @@ pub(super) fn walk<'l>(
     Ok(walk.walked)
 }
 
-/// What a log grew by.
+/// The newly appended part of a log.
 pub(super) struct Growth<'l> {
     pub(super) log: &'l Log,
-    /// The state before it.
+    /// The image before the new batches.
     pub(super) before: &'l Image,
-    /// Its batches, as places in the table of all.
+    /// The indexes of the new batches.
     pub(super) batches: Range<usize>,
     /// The file that was shown last.
     pub(super) last: Option<Arc<Path>>,
-    /// What is wrong with its bytes.
+    /// The new byte-level problems.
     pub(super) problems: &'l [Problem],
 }
 
-/// Continues with a walk that came to the end of its log.
+/// Continues a walk over the newly appended batches.
 pub(super) fn walk_on<'l>(
     growth: &Growth<'l>,
     selection: &Selection,
@@ -150,7 +149,7 @@ fn tail<'l>(log: &'l Log, file: &LogFile) -> &'l [u8] {
     bytes.get(tail).unwrap_or_default()
 }
 
-/// Where a record is in its batch (byte and index), and the transaction that it is in.
+/// A record's byte position and index in its batch, and the index of its transaction.
 type Framed = ((usize, u32), Option<usize>);
 
 struct Walk<'w, 'l, 'o> {
@@ -164,7 +163,7 @@ struct Walk<'w, 'l, 'o> {
     buffers: Buffers,
 }
 
-/// Lines that wait to be printed. Their buffers are used again: new ones cost a page fault every few lines.
+/// Lines waiting to be printed. Buffers are reused, because new ones cost a page fault every few lines.
 #[derive(Default)]
 struct Buffers {
     full: Vec<String>,
@@ -207,7 +206,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         }
     }
 
-    /// Stands in the transaction that was open before the first batch.
+    /// Enters the transaction that was open before the first batch, if any.
     fn enter_open(&mut self) {
         if self.transactions.begins_open() {
             self.within = Some(0);
@@ -231,7 +230,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         self.to.say(|form, out| form.file_end(file, tail(log, file), out))
     }
 
-    /// A problem on bytes is of no use between chosen records.
+    /// Prints a byte-level problem, unless records are being filtered.
     fn problem(&mut self, problem: &Problem) -> io::Result<()> {
         if self.selection.is_all() {
             self.to.say(|form, out| form.problem(problem, out))?;
@@ -259,7 +258,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
                         size = 0;
                     }
                 }
-                // Older magics have their problem, and no records that are read.
+                // Legacy batches are already reported as a problem, and their records are not read.
                 Err(_) if batch.header().magic < 2 => {}
                 Err(fault) => {
                     self.records(batch, &some, &mut begun)?;
@@ -278,7 +277,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         self.buffers.print(self.to.out)
     }
 
-    /// Writes records of a batch into buffers, and meanwhile prints the ones before them.
+    /// Formats records into buffers while printing the previous ones.
     fn records(&mut self, batch: &Batch<'l>, some: &[Framed], begun: &mut bool) -> io::Result<()> {
         let teller = Teller {
             form: &*self.to.form,
@@ -286,7 +285,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
             transactions: self.transactions,
             selection: self.selection,
         };
-        // Control records are few, and one thread shows them in their order.
+        // Control records are few, so one thread formats them in order.
         let told: Vec<Told> = match some.len() <= CHUNK || batch.header().is_control() {
             true => {
                 self.buffers.print(self.to.out)?;
@@ -319,7 +318,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         Ok(())
     }
 
-    /// Takes note of the name that a record gives to a topic.
+    /// Remembers the name from a TopicRecord.
     fn learn(&mut self, batch: &Batch<'l>, record: &Record<'l>) {
         let frame = Frame::parse(record.value().unwrap_or_default());
         if frame.is_ok_and(|frame| frame.api_key == TopicRecord::API_KEY)
@@ -330,7 +329,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         }
     }
 
-    /// The transaction that a record is in, which is the next one before it.
+    /// Advances transaction tracking to `record` and returns the index of its transaction.
     fn enter(&mut self, record: &Record<'_>) -> Option<usize> {
         let next = self.transactions.get(self.next_transaction);
         if next.is_some_and(|t| t.begin == record.reference()) {
@@ -345,7 +344,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
     }
 }
 
-/// What some records come to.
+/// The output and problems of one chunk of records.
 #[derive(Default)]
 struct Told {
     /// An empty buffer for the first lines.
@@ -358,11 +357,11 @@ struct Told {
 
 enum Part {
     Lines(String),
-    /// A record that is counted with others.
+    /// A record folded into a count.
     Counted(Offset, Timestamp),
 }
 
-/// What is known of all records.
+/// The context shared by the threads that format records.
 struct Teller<'w, 'l> {
     form: &'w dyn Form,
     names: &'w TopicNames<'l>,

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-/// What a setting is of, as tools call it: kinds with names, none for the default.
+/// An entity as Kafka's tools address it: (type, name) pairs, with `None` for the default.
 pub(super) type Target = Vec<(&'static str, Option<String>)>;
 
 /// Settings of one target.
@@ -26,7 +26,7 @@ impl Restore<'_> {
     pub(super) fn config(&mut self, difference: &Difference, resource: &Resource, key: &Arc<str>) {
         let kind = ConfigResourceType(resource.kind);
         if kind == ConfigResourceType::TOPIC && self.before.topics().by_name(&resource.name).is_none() {
-            // It goes with the topic, which was not there.
+            // The topic is new, and deleting it also deletes its configs.
             return;
         }
         let Some(target) = target(resource) else {
@@ -141,15 +141,15 @@ pub(super) fn alter(target: &[(&'static str, Option<String>)], Keys { set, delet
     tool.run()
 }
 
-/// Whether `--add-config` hands a value on as it is: it splits at commas and equals signs, takes brackets
-/// away and cuts blanks.
+/// Whether `--add-config` preserves a value. It splits at commas and equals signs, strips brackets and trims
+/// whitespace.
 // Kafka: ConfigCommand.parseConfigsToBeAdded.
 fn is_plain(value: &str) -> bool {
     let plain = |b: u8| b.is_ascii_alphanumeric() || b",.-_:;/*+@".contains(&b);
     value.bytes().all(plain) && !value.starts_with(',') && !value.ends_with(',')
 }
 
-/// A properties file, as `Properties.load` reads it: Latin-1, so all else is escaped.
+/// Builds a properties file. `Properties.load` reads Latin-1, so everything but printable ASCII is escaped.
 fn properties(set: &BTreeMap<Arc<str>, String>) -> String {
     let mut text = String::new();
     for (key, value) in set {
@@ -183,10 +183,10 @@ fn quota_target(entity: &Entity) -> Option<Target> {
         }
         parts.push((kind, name.map(str::to_owned)));
     }
-    // Users before clients, as people write it.
+    // Users before clients, by convention.
     parts.sort_by(|a, b| b.0.cmp(a.0));
     let ip = parts.iter().any(|(kind, _)| *kind == "ips");
-    // Kafka: an address has quotas of its own only.
+    // Kafka: an IP entity cannot be combined with other entity types.
     let valid = if ip { parts.len() == 1 } else { !parts.is_empty() };
     valid.then_some(parts)
 }

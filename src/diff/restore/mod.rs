@@ -1,8 +1,8 @@
-//! The admin commands that bring a cluster which is in the second state back to the first, and what no
-//! command brings back.
+//! Generates the admin commands that revert a cluster from the second state to the first, and lists what cannot be
+//! restored.
 //!
-//! Commands are those of Kafka 4.4's tools, as lists of arguments: whoever prints them quotes them. What a
-//! tool cannot be given, a name it would take for something else among them, is a note, never a guess.
+//! Commands target Kafka 4.4's tools and are argument lists that the caller must quote. Anything a tool cannot accept,
+//! such as a name it would misparse, becomes a note rather than a guess.
 
 mod configs;
 mod nodes;
@@ -17,38 +17,34 @@ use configs::{Keys, Target};
 use std::collections::BTreeMap;
 use topics::Topics;
 
-/// An argument of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Arg {
-    /// Here are the options that say how the cluster is reached.
+    /// A placeholder for the connection options.
     Cluster,
-    /// A word, raw.
+    /// An unquoted argument.
     Word(String),
-    /// The name of a file with this content.
+    /// A file name, and the content the file must have.
     File(&'static str, String),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command {
-    /// The script of Kafka's that runs it.
+    /// The name of the Kafka script.
     pub tool: &'static str,
-    /// Its arguments.
     pub args: Vec<Arg>,
-    /// Whether it deletes data, or an identity that does not come back.
+    /// Whether it deletes data or an identity that cannot be recovered.
     pub destroys: bool,
 }
 
-/// What is done or reported next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// A command to run.
     Run(Command),
-    /// What a person has to know or do: the path of the object, and words.
+    /// A note for the operator: the object's path and a message.
     Note(String, String),
 }
 
 named! {
-    /// Parts of a restoration, in the order in which they are done.
+    /// The phases of a restore, in execution order.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
     pub enum Part {
         Nodes = "nodes to restore by hand",
@@ -69,10 +65,10 @@ named! {
     }
 }
 
-/// Steps by part, each in the order in which they are to be done.
+/// The steps of each phase, in execution order.
 pub type Steps = BTreeMap<Part, Vec<Step>>;
 
-/// Collects differences, and shows how to undo them.
+/// Collects differences and builds the steps that undo them.
 #[derive(Debug)]
 pub struct Restore<'a> {
     before: &'a Image,
@@ -84,8 +80,7 @@ pub struct Restore<'a> {
 }
 
 impl<'a> Restore<'a> {
-    /// Of what differs between these. Secrets that the log holds in clear are told to a tool only when they
-    /// may be revealed.
+    /// Starts an empty plan. Commands include the log's plaintext secrets only if `reveal` is set.
     pub fn between(before: &'a State, after: &'a State, reveal: bool) -> Self {
         Self {
             before: before.image(),
@@ -105,7 +100,6 @@ impl<'a> Restore<'a> {
         self.step(part, Step::Note(difference.path(), words.into()));
     }
 
-    /// Takes a difference.
     pub fn add(&mut self, difference: &Difference) {
         match &difference.id {
             Id::Topic(id) => {
@@ -132,7 +126,6 @@ impl<'a> Restore<'a> {
         }
     }
 
-    /// All that is to be done.
     pub fn steps(mut self) -> Steps {
         std::mem::take(&mut self.topics).steps(&mut self);
         for ((part, target), keys) in std::mem::take(&mut self.settings) {
@@ -145,7 +138,7 @@ impl<'a> Restore<'a> {
     }
 }
 
-/// No argument of a program holds a NUL.
+/// Replaces a command with a note if it contains NUL, which program arguments cannot.
 fn without_nul(step: &mut Step) {
     if let Step::Run(command) = step {
         let words = command.args.iter().filter_map(|arg| match arg {
@@ -159,7 +152,7 @@ fn without_nul(step: &mut Step) {
     }
 }
 
-/// What fields were: `rack was a; features.x was 0-2`.
+/// Describes the previous field values: `rack was a; features.x was 0-2`.
 fn former(difference: &Difference, is_wanted: impl Fn(&str) -> bool) -> String {
     let fields = difference.fields.iter().filter(|field| is_wanted(&field.name));
     let was = fields.map(|field| {
@@ -169,7 +162,7 @@ fn former(difference: &Difference, is_wanted: impl Fn(&str) -> bool) -> String {
     was.collect::<Vec<_>>().join("; ")
 }
 
-/// A command in the making.
+/// A command builder.
 struct Tool(Command);
 
 impl Tool {
@@ -187,8 +180,7 @@ impl Tool {
         self
     }
 
-    /// An option with a value. One that looks like an option itself is joined to it, so that no parser
-    /// takes it for one.
+    /// Adds an option. A value that starts with `-` is joined with `=` so that it is not parsed as an option.
     fn option(self, name: &str, value: &str) -> Self {
         if value.starts_with('-') { self.word(format!("{name}={value}")) } else { self.word(name).word(value) }
     }

@@ -1,4 +1,4 @@
-//! Feature levels, and what is set by files and by starting nodes: brokers, controllers, voters.
+//! Restore steps for feature levels, brokers, controllers, voters and static configs.
 
 use super::{Difference, Part, Restore, Step, Tool, former};
 use crate::diff::Action;
@@ -64,7 +64,7 @@ impl Restore<'_> {
         }
     }
 
-    /// What a node says of itself when it starts.
+    /// Adds a note for the fields that a node reports at startup.
     fn of_file(&mut self, difference: &Difference) {
         let told = |name: &str| {
             ["endpoints", "features", "logDirs", "rack"]

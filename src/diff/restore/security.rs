@@ -90,7 +90,7 @@ fn acl(image: &Image, at: RecordRef, how: &str) -> Result<Step, &'static str> {
         AclPermissionType::DENY => ("--deny-principal", "--deny-host"),
         _ => return Err("it neither allows nor denies"),
     };
-    // Kafka: AclCommand cuts blanks, and a principal is TYPE:NAME.
+    // Kafka: AclCommand trims whitespace, and a principal is TYPE:NAME.
     let trimmed = |text: &String| text.trim_matches(|c: char| c <= ' ') == text;
     if ![&resource, &principal, &host].into_iter().all(trimmed) || resource.is_empty() {
         return Err("Kafka's tools trim spaces around names and reject empty ones");
@@ -118,7 +118,7 @@ fn acl(image: &Image, at: RecordRef, how: &str) -> Result<Step, &'static str> {
         .run())
 }
 
-/// The name that tools have for an operation, if it is one on such resources.
+/// The name Kafka's tools use for an operation, or `None` if the resource type does not support it.
 // Kafka: AclEntry.supportedOperations of 4.4.0, SecurityUtils.operationName.
 fn operation_name(kind: AclResourceType, operation: AclOperation) -> Option<&'static str> {
     use AclOperation as O;

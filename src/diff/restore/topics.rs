@@ -1,4 +1,4 @@
-//! Topics, their partitions, where these have their replicas, and who leads them.
+//! Restore steps for topics, partitions, replica assignments and leaders.
 
 use super::{Difference, Part, Restore, Step, Tool};
 use crate::diff::Action;
@@ -9,35 +9,35 @@ use crate::text::{Thousands, counted};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-/// Topics that brokers make for themselves when clients need them.
+/// Internal topics, which brokers create on demand.
 // Kafka: org.apache.kafka.common.internals.Topic.INTERNAL_TOPICS.
 const INTERNAL: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
-/// What differs of topics.
+/// The collected topic differences.
 #[derive(Debug, Default)]
 pub(super) struct Topics {
     by_name: BTreeMap<String, Change>,
-    /// Paths of topics to which their name does not lead.
+    /// Paths of topics that are not reachable by name.
     contested: BTreeSet<String>,
-    /// Partitions of which only differs what no command sets.
+    /// The number of partitions that differ only in fields that no command can set.
     follow: u64,
 }
 
-/// What differs of the topic of a name.
+/// The differences for one topic name.
 #[derive(Debug, Default)]
 struct Change {
     /// Whether the topic itself differs.
     own: bool,
-    /// Partitions that are gone.
+    /// Whether any partitions were removed.
     missing: bool,
-    /// Partitions that were not there.
+    /// Partitions that were added.
     surplus: BTreeSet<i32>,
     moved: BTreeSet<i32>,
     lead: BTreeSet<i32>,
     directories: u64,
 }
 
-/// A list of replicas that is longer than this is passed in a file: a system takes no argument of any length.
+/// Longer replica assignments are passed in a file, because the OS limits argument length.
 const LONGEST_ARGUMENT: usize = 100_000;
 
 impl Topics {
@@ -170,13 +170,13 @@ fn is_legal(name: &str) -> bool {
         && name.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-'))
 }
 
-/// A legal name as the regular expression that only it matches.
-// Kafka: TopicCommand takes --topic for one, but where a topic is created.
+/// A regular expression that matches only this legal topic name.
+// Kafka: TopicCommand treats --topic as a regular expression, except with --create.
 fn pattern(name: &str) -> String {
     name.replace('.', "[.]")
 }
 
-/// Where its replicas are to be: those that a reassignment was taking away left out.
+/// The replicas of a partition, excluding those that a reassignment is removing.
 fn target(image: &Image, partition: &Partition) -> Vec<i32> {
     let view = image.partition(partition);
     let leaving: Vec<i32> = view.removing.iter().collect();
@@ -191,9 +191,9 @@ fn assignment(image: &Image, topic: &Topic) -> Option<Vec<Vec<i32>>> {
     (numbered && !all.is_empty() && all.iter().all(|replicas| !replicas.is_empty())).then_some(all)
 }
 
-/// What `--replica-assignment` takes: every partition with as many replicas, the least that one has. None
-/// when it would be too long. Those that have more are added to `assigned`.
-// Kafka: TopicCommand.parseReplicaAssignment refuses different numbers.
+/// Builds the `--replica-assignment` value, truncating each replica list to the length of the shortest. Returns `None`
+/// if it would be too long. Partitions that still need a reassignment are added to `assigned`.
+// Kafka: TopicCommand.parseReplicaAssignment rejects unequal replica counts.
 fn argument(all: &[Vec<i32>], assigned: &mut BTreeSet<i32>) -> Option<String> {
     let least = all.iter().map(Vec::len).min()?;
     let mut text = String::new();
@@ -217,7 +217,7 @@ fn argument(all: &[Vec<i32>], assigned: &mut BTreeSet<i32>) -> Option<String> {
     Some(text)
 }
 
-/// Makes a topic, or the partitions that it lacks; nothing where no tool can.
+/// The command that creates a topic or its missing partitions, or `None` if no tool can.
 fn create(image: &Image, topic: &Topic, is_gone: bool, assigned: &mut BTreeSet<i32>) -> Option<Step> {
     let all = assignment(image, topic)?;
     let tool = Tool::new("kafka-topics.sh").cluster();
@@ -226,7 +226,7 @@ fn create(image: &Image, topic: &Topic, is_gone: bool, assigned: &mut BTreeSet<i
         true => tool.word("--create").option("--topic", topic.name()),
         false => tool.word("--alter").option("--topic", &pattern(topic.name())).option("--partitions", &count),
     };
-    // Kafka: where partitions are added, those that are there are skipped in this list, too.
+    // Kafka: when adding partitions, the tool skips the entries of existing ones in this list.
     Some(match argument(&all, assigned) {
         Some(text) => tool.option("--replica-assignment", &text).run(),
         None if is_gone => {
@@ -264,8 +264,8 @@ fn leaders(lead: &[(String, i32)]) -> String {
     text
 }
 
-/// Whether an election of preferred leaders brings back the one that led; else why not, unless there is
-/// nothing to bring back.
+/// Checks whether a preferred leader election restores the old leader. The error is the reason it does not, or `None`
+/// if there is nothing to restore.
 fn can_lead(before: &Image, old: &Partition, after: &Image, now: Option<&Partition>) -> Result<(), Option<String>> {
     let (leader, now) = (old.leader(), now.ok_or(None)?);
     if old.is_offline() {

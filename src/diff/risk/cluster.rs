@@ -1,4 +1,4 @@
-//! Risks by nodes, voters and features.
+//! Risks from changes to nodes, voters and features.
 
 use super::{Action, Difference, Found, RiskCode as R, Risks, Value, text_or};
 use crate::image::KRAFT_VERSION;
@@ -156,7 +156,7 @@ pub(super) fn feature(difference: &Difference, name: &str, found: &mut Found) {
     let Some(field) = difference.field("level") else {
         return;
     };
-    // That a feature is not there is level 0, but for metadata.version, which every log has.
+    // A missing feature has level 0, except metadata.version, which every log has.
     let is_metadata_version = name == METADATA_VERSION;
     let level = |value: &Option<Value>| {
         let level = value.as_ref().and_then(Value::number);

@@ -1,14 +1,14 @@
-//! What a difference may mean, worst first.
+//! Risk codes, worst first.
 
 use crate::text::named;
 
 named! {
-    /// How much is at stake.
+    /// The severity of a risk.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum Danger {
-        /// Data is lost or about to be, or access is open that was not.
+        /// Data is lost or about to be, or access was widened.
         High = "high",
-        /// Something is down, or will go, or was changed that others rely on.
+        /// Something is down or about to be removed, or something that others rely on has changed.
         Medium = "medium",
         /// Worth a look.
         Low = "low",
@@ -17,7 +17,7 @@ named! {
 
 macro_rules! codes {
     ($($(#[$doc:meta])* $variant:ident = $name:literal $danger:ident;)*) => {
-        /// A kind of risk; the order is by danger, and of one danger the worst first.
+        /// A kind of risk. Ordered by severity, and worst first within a severity.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[non_exhaustive]
         pub enum RiskCode {
@@ -25,17 +25,16 @@ macro_rules! codes {
         }
 
         impl RiskCode {
-            /// All of them, in their order.
+            /// All codes, in order.
             pub const ALL: &[Self] = &[$(Self::$variant,)*];
 
-            /// Its name in JSON: it stays.
+            /// The stable name used in JSON.
             pub fn name(self) -> &'static str {
                 match self {
                     $(Self::$variant => $name,)*
                 }
             }
 
-            /// How much is at stake.
             pub fn danger(self) -> Danger {
                 match self {
                     $(Self::$variant => Danger::$danger,)*
@@ -46,13 +45,13 @@ macro_rules! codes {
 }
 
 codes! {
-    /// A topic was deleted and created again: what was in it is gone.
+    /// A topic was deleted and recreated, losing its data.
     TopicRecreated = "topic-recreated" High;
     /// A topic was deleted.
     TopicRemoved = "topic-removed" High;
-    /// A topic has fewer partitions, which Kafka never does to one.
+    /// A topic has fewer partitions, although Kafka never removes any.
     PartitionRemoved = "partition-removed" High;
-    /// A leader was elected that lacked records.
+    /// An out-of-sync replica was elected leader.
     UncleanElection = "unclean-election" High;
     /// A partition has no leader.
     PartitionOffline = "partition-offline" High;
@@ -62,85 +61,81 @@ codes! {
     UnderMinIsr = "under-min-isr" High;
     /// min.insync.replicas is lower.
     MinIsrLowered = "min-isr-lowered" High;
-    /// Leaders that lack records may be elected.
+    /// Out-of-sync replicas may now be elected leader.
     UncleanElectionEnabled = "unclean-election-enabled" High;
-    /// An ACL that denied is gone.
+    /// A DENY ACL was removed.
     DenyRemoved = "acl-deny-removed" High;
-    /// An ACL allows more.
+    /// An ALLOW ACL was added.
     AclOpened = "acl-opened" High;
-    /// What checks access was changed: the authorizer, superusers, what holds without ACLs.
+    /// Authorization settings changed, such as the authorizer, super users or the default without ACLs.
     AuthorizationChanged = "authorization-changed" High;
     /// A SCRAM credential is easier to break.
     ScramWeakened = "scram-weakened" High;
-    /// A listener no longer encrypts, or no longer asks who comes.
+    /// A listener no longer encrypts or no longer authenticates.
     ListenerWeakened = "listener-weakened" High;
-    /// A voter is gone.
     VoterRemoved = "voter-removed" High;
-    /// A voter has another disk.
+    /// A voter has a different directory id.
     VoterReplaced = "voter-replaced" High;
-    /// There is one more voter.
     VoterAdded = "voter-added" High;
     /// A feature is at a lower level.
     FeatureLowered = "feature-lowered" High;
-    /// Producer ids will be given out twice.
+    /// Producer ids will be reused.
     ProducerIdsWentBack = "producer-ids-went-back" High;
-    /// A broker is gone of which replicas are left.
+    /// A broker was unregistered while it still has replicas.
     BrokerRemoved = "broker-removed" High;
-    /// Data is deleted sooner, or of another kind.
+    /// Data is deleted sooner.
     RetentionShortened = "retention-shortened" Medium;
-    /// What is kept of a topic is decided otherwise.
+    /// cleanup.policy gained `delete` or `compact`.
     CleanupChanged = "cleanup-changed" Medium;
-    /// Data in remote storage is no longer reached.
+    /// Data in remote storage is no longer accessible.
     RemoteStorageDisabled = "remote-storage-disabled" Medium;
     /// A replica is in a log directory that failed.
     ReplicaDirectoryLost = "replica-directory-lost" Medium;
-    /// A broker lacks a log directory that it had.
+    /// A broker lost one of its log directories.
     LogDirectoryLost = "log-directory-lost" Medium;
-    /// A broker no longer takes part.
+    /// A broker is fenced or shutting down.
     BrokerFenced = "broker-fenced" Medium;
     /// Fewer replicas are in sync.
     IsrShrunk = "isr-shrunk" Medium;
-    /// None of the replicas is where it was.
+    /// All replicas moved to different brokers.
     ReplicasReplaced = "replicas-replaced" Medium;
     /// New topics have fewer replicas.
     DefaultReplicationLowered = "default-replication-lowered" Medium;
-    /// A password or a key is another.
+    /// A password or key changed.
     SecretChanged = "secret-changed" Medium;
-    /// A setting of security was changed.
     SecurityConfigChanged = "security-config-changed" Medium;
-    /// A user has another SCRAM password.
+    /// A user's SCRAM password changed.
     ScramChanged = "scram-changed" Medium;
-    /// A user may log in who could not.
+    /// A user has a new SCRAM credential.
     ScramAdded = "scram-added" Medium;
-    /// A delegation token is there that was not.
+    /// A delegation token was issued, or its owner changed.
     TokenAdded = "token-added" Medium;
     /// A controller that was decommissioned is back.
     Recommissioned = "controller-recommissioned" Medium;
-    /// The ZooKeeper migration is at another point.
+    /// The ZooKeeper migration state changed.
     MigrationChanged = "migration-changed" Medium;
-    /// Someone may do less.
+    /// An ALLOW ACL was removed, or a DENY ACL added.
     AclClosed = "acl-closed" Low;
-    /// A user can no longer log in by a mechanism.
+    /// A user can no longer log in with a mechanism.
     ScramRemoved = "scram-removed" Low;
-    /// A delegation token is gone.
     TokenRemoved = "token-removed" Low;
-    /// Messages are refused that were taken.
+    /// The maximum message size is lower.
     MessageSizeLowered = "message-size-lowered" Low;
-    /// A client is held back that was not, or more.
+    /// A quota was added or lowered.
     QuotaTightened = "quota-tightened" Low;
-    /// A client is no longer held back, or less.
+    /// A quota was removed or raised.
     QuotaLoosened = "quota-loosened" Low;
-    /// A feature is at a higher level, from which it cannot go back.
+    /// A feature was upgraded irreversibly.
     FeatureRaised = "feature-raised" Low;
-    /// A voter is reached elsewhere.
+    /// A voter's endpoints changed.
     VoterMoved = "voter-moved" Low;
     /// A node runs older software.
     SoftwareOlder = "software-older" Low;
-    /// A broker is in another rack than its replicas were placed by.
+    /// A broker changed racks after its replicas were placed.
     RackChanged = "rack-changed" Low;
     /// A controller was decommissioned.
     Decommissioned = "controller-decommissioned" Low;
-    /// A controller is gone.
+    /// A controller was unregistered.
     ControllerRemoved = "controller-removed" Low;
 }
 

@@ -1,4 +1,4 @@
-//! Risks by settings: dynamic configs, what brokers report of their files, and quotas.
+//! Risks from changes to dynamic configs, static configs and quotas.
 
 use super::{Action, Difference, Found, RiskCode as R, Risks, Value};
 use crate::image::{Image, Resource};
@@ -17,7 +17,7 @@ pub(super) fn config(
 ) {
     let kind = ConfigResourceType(resource.kind);
     if kind == ConfigResourceType::TOPIC {
-        // A new topic has no setting that was lowered, and one that is gone has none at all.
+        // Config changes matter only for topics that exist in both states.
         let lives = |image: &Image| image.topics().by_name(&resource.name).is_some();
         if !(lives(risks.before) && lives(risks.after)) {
             return;
@@ -44,13 +44,13 @@ pub(super) fn config(
     }
 }
 
-/// The topic config that a broker config is the default of.
+/// The topic config for which a broker config provides the default.
 fn topic_name(broker_name: &str) -> Option<&'static str> {
     topic_synonyms(broker_name).next().map(|config| config.name)
 }
 
 pub(super) fn static_config(difference: &Difference, key: &str, found: &mut Found) {
-    // A broker that reports a key, or no longer does, runs other software; its setting may be the same.
+    // A key that appears or disappears indicates different software, not necessarily a different value.
     if difference.action != Action::Changed || secret(difference, found) {
         return;
     }
@@ -69,11 +69,11 @@ pub(super) fn static_config(difference: &Difference, key: &str, found: &mut Foun
     security(name, &before, &after, found);
 }
 
-/// A value that holds on one side.
+/// The effective value in one of the two states.
 struct Setting {
     /// None if unknown.
     value: Option<String>,
-    /// Whether it is set there, and not inherited.
+    /// Whether it is set explicitly rather than inherited.
     own: bool,
 }
 
@@ -93,7 +93,7 @@ impl Setting {
         parts.filter(|part| !part.is_empty()).collect()
     }
 
-    /// As words: what is not set here may be set in files that the log does not report.
+    /// Describes the value. Inherited values are labelled, since config files unknown to the log may override them.
     fn words(&self) -> String {
         match (&self.value, self.own) {
             (Some(value), true) => value.clone(),
@@ -103,8 +103,8 @@ impl Setting {
     }
 }
 
-/// What holds for a key that a resource does not set: the dynamic default of all brokers, else Kafka's.
-// Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig; files of brokers come between the two.
+/// The value of a key that a resource does not set: the dynamic cluster-wide default, or else Kafka's default.
+// Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig; static broker configs rank between the two.
 fn inherited(image: &Image, resource: &Resource, key: &str) -> Option<String> {
     let kind = ConfigResourceType(resource.kind);
     let scope = Scope::of(kind)?;
@@ -117,7 +117,7 @@ fn inherited(image: &Image, resource: &Resource, key: &str) -> Option<String> {
     }
     let default = Resource { kind: ConfigResourceType::BROKER.0, name: "".into() };
     let dynamic = image.configs().get(&default).and_then(|configs| {
-        // A broker key of another unit is no value of this one.
+        // Skip broker synonyms that use a different unit.
         let names = names.iter().filter(|name| !name.ends_with(".hours") && !name.ends_with(".minutes"));
         let at = names.into_iter().find_map(|name| configs.get(*name))?;
         image.config_value(*at)
@@ -126,7 +126,7 @@ fn inherited(image: &Image, resource: &Resource, key: &str) -> Option<String> {
     value.or_else(|| definition.default_value().map(str::to_owned))
 }
 
-/// That a secret is another; whether it is one.
+/// Reports a changed secret. Returns whether either value is secret.
 fn secret(difference: &Difference, found: &mut Found) -> bool {
     let Some(field) = difference.field("value") else {
         return false;
@@ -142,7 +142,7 @@ fn secret(difference: &Difference, found: &mut Found) -> bool {
     true
 }
 
-/// By the name of a topic config, or of a broker config that is no default of one.
+/// Assesses a config change. `name` is the topic config name if there is one, otherwise the broker config name.
 fn judge(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
     let change = || format!("{} now, {} before", after.words(), before.words());
     let numbers = || Some((before.number()?, after.number()?));
@@ -155,7 +155,7 @@ fn judge(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
             found.add(R::UncleanElectionEnabled, "a replica that lacks records may be elected, and they are then lost")
         }
         "retention.ms" | "retention.bytes" | "local.retention.ms" | "local.retention.bytes" => {
-            // Kafka: -1 is no limit; -2, of local retention, is that of all data.
+            // Kafka: -1 means unlimited; for local retention, -2 means the same as total retention.
             let shorter = numbers()
                 .is_some_and(|(before, after)| after != before && after >= 0 && (before == -1 || after < before));
             if shorter {
@@ -187,7 +187,7 @@ fn judge(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
     }
 }
 
-/// By the name of a broker config. Values are not reported: they may hold more than they should.
+/// Assesses a change to a broker security config. Free-form values are omitted because they may be sensitive.
 fn security(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
     const AUTHORIZATION: [&str; 4] =
         ["allow.everyone.if.no.acl.found", "authorizer.class.name", "principal.builder.class", "super.users"];

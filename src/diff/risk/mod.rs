@@ -1,6 +1,6 @@
-//! What a difference may do to a cluster: kinds of risk with a reason each.
+//! Assesses the risk that a difference poses to a cluster.
 //!
-//! Only what is shown of a difference is judged, so that what a selection leaves out brings no risk.
+//! Only selected fields are assessed, so anything a selection filters out raises no risk.
 
 mod cluster;
 mod code;
@@ -20,13 +20,12 @@ use std::collections::HashMap;
 /// A risk of one difference.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Risk {
-    /// What kind.
     pub code: RiskCode,
-    /// Why, in words.
+    /// A human-readable explanation.
     pub reason: String,
 }
 
-/// Judges differences between two states.
+/// Assesses the differences between two states.
 #[derive(Debug)]
 pub struct Risks<'a> {
     before: &'a Image,
@@ -37,7 +36,6 @@ pub struct Risks<'a> {
 }
 
 impl<'a> Risks<'a> {
-    /// A judge of what differs between these.
     pub fn between(before: &'a State, after: &'a State) -> Self {
         Self {
             before: before.image(),
@@ -56,7 +54,7 @@ impl<'a> Risks<'a> {
         self.min_isr_after.get_or_init(|| MinIsr::of(self.after))
     }
 
-    /// What is at risk by a difference, the worst first; nothing when no risk is known.
+    /// The known risks of a difference, worst first.
     pub fn of(&self, difference: &Difference) -> Vec<Risk> {
         let mut found = Found(Vec::new());
         match &difference.id {
@@ -92,14 +90,14 @@ impl Found {
 }
 
 impl Difference {
-    /// Both sides of a number; none when it does not differ, or is none on a side.
+    /// The old and new value of a numeric field, or `None` if it is unchanged or either value is missing.
     fn numbers(&self, name: &str) -> Option<(i64, i64)> {
         let field = self.field(name)?;
         Some((field.before.as_ref()?.number()?, field.after.as_ref()?.number()?))
     }
 }
 
-/// A text on one side, or what represents none.
+/// The text of `value`, or the fallback `none`.
 fn text_or<'v>(value: &'v Option<Value>, none: &'v str) -> &'v str {
     value.as_ref().and_then(Value::as_text).unwrap_or(none)
 }

@@ -9,7 +9,7 @@ use crate::text::Thousands;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// The topic in the first state, which had another id when it was created again.
+/// The topic in the first state, looked up by its former id if it was recreated.
 fn old_topic<'a>(difference: &Difference, id: Uuid, risks: &Risks<'a>) -> Option<&'a Arc<Topic>> {
     risks.before.topics().by_id(difference.former.as_ref().and_then(Id::topic).unwrap_or(id))
 }
@@ -26,7 +26,7 @@ pub(super) fn topic(difference: &Difference, id: Uuid, risks: &Risks<'_>, found:
             found.add(R::TopicRecreated, format!("another topic has the name now: the data in {of} is gone"))
         }
         Action::Removed => found.add(R::TopicRemoved, format!("deleted, with the data in {of}")),
-        // Two topics of one name: it leads to the other of them now.
+        // Two topics share the name, and it now resolves to the other one.
         Action::Changed if difference.former.is_some() => {
             found.add(R::TopicRecreated, "the name now belongs to a different topic, so clients see different data")
         }
@@ -37,12 +37,12 @@ pub(super) fn topic(difference: &Difference, id: Uuid, risks: &Risks<'_>, found:
 pub(super) fn partition(difference: &Difference, topic: Uuid, number: i32, risks: &Risks<'_>, found: &mut Found) {
     let before = old_topic(difference, topic, risks);
     let after = risks.after.topics().by_id(topic);
-    // Of another topic of the same name only the number of replicas says anything.
+    // For a different topic with the same name, only the replica count is comparable.
     let same = difference.former.is_none();
     let old = Seen::of(risks.before, before, number);
     let new = Seen::of(risks.after, after, number);
     let Some(new) = new else {
-        // That a topic is gone, or is another, is reported for the topic.
+        // A deleted or recreated topic is reported at the topic level.
         if after.is_some() {
             found.add(R::PartitionRemoved, "removed, although its topic still exists");
         }
@@ -79,11 +79,11 @@ pub(super) fn partition(difference: &Difference, topic: Uuid, number: i32, risks
     }
 }
 
-/// A partition on one side.
+/// A partition in one of the two states.
 struct Seen<'a> {
     partition: &'a Partition,
     replicas: Vec<i32>,
-    /// Those that a reassignment leaves.
+    /// The replicas that remain after any reassignment.
     target: Vec<i32>,
     isr: Vec<i32>,
 }

@@ -1,4 +1,4 @@
-//! Risks by who may do what, and who may log in.
+//! Authorization and authentication risks.
 
 use super::{Action, Difference, Found, RiskCode as R, Risks, text_or};
 use crate::image::Image;
@@ -69,7 +69,7 @@ pub(super) fn credential(difference: &Difference, mechanism: i8, user: &str, ris
                 found.add(R::ScramWeakened, format!("{after} iterations, {before} before"));
             }
             let secret = |name: &str| difference.field(name).is_some();
-            // A salt is made again with each password that is set.
+            // Setting a password always generates a new salt.
             if secret("storedKey") || secret("serverKey") || secret("salt") {
                 found.add(R::ScramChanged, "the password was changed");
             }

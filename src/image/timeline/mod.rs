@@ -1,4 +1,4 @@
-//! A log at any of its moments: where one can go, and the state that is there.
+//! Navigation through a log's history: the reachable offsets and the state at each.
 
 mod steps;
 mod stretch;
@@ -15,18 +15,16 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use stretch::Stretch;
 
-/// A log that can be asked for its state after each of its records, one after the other, at little cost:
-/// images on the way are kept, closely around the last moment that was asked for and ever further apart
-/// away from it, and what is between is replayed. However one came to a moment, its image is that which
-/// [`Options::at`] leads to.
+/// Provides the state after any record of a log at low cost. Images are cached, densely near the last requested moment
+/// and more sparsely further away, and the records in between are replayed. However a moment is reached, its image
+/// equals the one from [`Options::at`].
 ///
-/// All that may take long reports to [`Progress`] how far it is and asks it whether to continue. What was read until
-/// then is not lost.
+/// Long operations report to [`Progress`], which can cancel them. Images cached up to that point are kept.
 #[derive(Debug)]
 pub struct Timeline {
     path: PathBuf,
     options: Options,
-    /// What was opened of the log, each from another snapshot on: the last one that was asked last.
+    /// The open parts of the log, each starting at a different snapshot, in the order they were opened.
     stretches: Vec<Stretch>,
     reach: OnceLock<Vec<Reach>>,
     follower: Option<Follower>,
@@ -37,12 +35,12 @@ pub struct Timeline {
 /// How many stretches are kept open: each holds an image of its own.
 const STRETCHES: usize = 2;
 
-/// Who hears how far something is that takes long, and may end it. `()` never does.
+/// Receives the progress of a long operation and can cancel it. `()` never cancels.
 pub trait Progress {
-    /// So much there is to do.
+    /// Sets the total amount of work.
     fn expect(&self, all: usize);
 
-    /// So much more is done. Whether to continue.
+    /// Reports `more` completed work. Returns whether to continue.
     fn go_on(&self, more: usize) -> bool;
 }
 
@@ -59,24 +57,24 @@ impl Progress for () {
 pub struct Stop {
     /// The moment: after the record at this offset. -1 is before the first.
     pub offset: Offset,
-    /// Whether nothing comes after it.
+    /// Whether this is the end of the log.
     pub is_end: bool,
     pub state: State,
-    /// What the last step to it did.
+    /// The changes made by the last step.
     pub effects: Effects,
 }
 
-/// What some records did.
+/// The changes made by a range of records.
 #[derive(Clone, Debug, Default)]
 pub struct Effects {
-    /// The changes in their order, with the records that made them; the first [`Effects::KEPT`].
+    /// The first [`Effects::KEPT`] changes in order, each with its record.
     pub changes: Vec<(RecordRef, Change)>,
     /// How many changes there were.
     pub all: usize,
 }
 
 impl Effects {
-    /// The most changes that are kept.
+    /// The maximum number of changes kept.
     pub const KEPT: usize = 10_000;
 }
 
@@ -84,7 +82,7 @@ impl Timeline {
     /// Opens a log, and reads its state at the end, or at the moment that the options name.
     ///
     /// # Errors
-    /// Those of [`Log::open`]; and when it is to be followed and cannot grow, see [`Follower::new`].
+    /// Fails like [`Log::open`], or if a log to be followed cannot grow; see [`Follower::new`].
     pub fn open(path: &Path, options: Options, progress: &dyn Progress) -> Result<(Self, Stop)> {
         let at = options.at;
         let options = Options { at: None, ..options };
@@ -112,16 +110,16 @@ impl Timeline {
         }
     }
 
-    /// Opens the log with the base of a moment.
+    /// Opens the log from the right base snapshot for a moment.
     fn open_at(&self, at: Option<Moment>) -> Result<Log> {
         let options = Options { at, follow: self.options.follow && at.is_none(), ..self.options.clone() };
         Log::open(&self.path, &options)
     }
 
-    /// Takes in a log that was opened for an offset, or for the end.
+    /// Adds a stretch for a log that was opened for an offset, or for the end.
     fn enter(&mut self, log: Log, asked: Option<Offset>) {
         if self.stretches.len() >= STRETCHES {
-            // That of the end stays when the log is followed.
+            // When following, keep the stretch that covers the end of the log.
             let gone = usize::from(self.follower.is_some());
             self.stretches.remove(gone);
         }
@@ -134,12 +132,12 @@ impl Timeline {
         &self.options
     }
 
-    /// The log, as it was when it was opened, or last [looked](Self::advance) at.
+    /// The log as it was when opened or last [polled](Self::advance).
     pub fn log(&self) -> Option<&Arc<Log>> {
         self.stretches.first().map(Stretch::log)
     }
 
-    /// Which moments there are.
+    /// The offset ranges for which a state is available.
     pub fn reach(&self) -> &[Reach] {
         self.reach.get_or_init(|| {
             let log = self.log();
@@ -152,10 +150,10 @@ impl Timeline {
         self.log()?.end().map(|end| end.plus(-1))
     }
 
-    /// The offset of a moment: one that is available, the last one when it is later than all.
+    /// Resolves a moment to an available offset, clamped to the end of the log.
     ///
     /// # Errors
-    /// When it is earlier than all that is available, or in a hole of the log.
+    /// When the moment is before the earliest available state, or among missing records.
     pub fn resolve(&self, moment: Moment) -> Result<Offset> {
         let reach = self.reach();
         let early = || self.out_of_reach(Some(moment));
@@ -164,7 +162,7 @@ impl Timeline {
             Moment::Offset(offset) => offset.min(last),
             Moment::Time(time) => {
                 let in_log = self.log().and_then(|log| log.offset_at(moment));
-                // A snapshot represents a moment of which the log may hold nothing any more.
+                // A snapshot may cover a time whose log records have been deleted.
                 let snapshot = reach.iter().rev();
                 let mut snapshot = snapshot
                     .filter(|reach| reach.first_time.is_some_and(|first| first <= time))
@@ -211,18 +209,18 @@ impl Timeline {
         Error::new(ErrorKind::OutOfReach(words), Place::file(&*self.path))
     }
 
-    /// The state after the record at an offset, and what the records of the last stride up to it did.
-    /// Nothing when `progress` ended it.
+    /// Returns the state after the record at `offset`, with the changes of the stride that ends there. Returns `None`
+    /// if `progress` cancels.
     ///
     /// # Errors
-    /// Those of [`Log::open`] when the moment is earlier than what was read, or in a hole of it; and when the
-    /// log was cut or replaced meanwhile.
+    /// Fails like [`Log::open`] if the moment is before the part already read or among missing records. Also fails if
+    /// the log has since been truncated or replaced.
     pub fn visit(&mut self, offset: Offset, stride: Stride, progress: &dyn Progress) -> Result<Option<Stop>> {
         let log = self.log().map(|log| steps::begin(log, offset, stride));
         self.visit_since(offset, log.unwrap_or(offset).plus(-1), progress)
     }
 
-    /// As [`visit`](Self::visit), with all that changed after another offset.
+    /// Like [`visit`](Self::visit), but collects all changes after `since`.
     fn visit_since(&mut self, offset: Offset, since: Offset, progress: &dyn Progress) -> Result<Option<Stop>> {
         let known = self.stretches.iter().rposition(|s| s.holds(offset));
         let place = match known {
@@ -248,15 +246,15 @@ impl Timeline {
         Ok(visited.map(|(state, effects)| Stop { offset, is_end: end, state, effects }))
     }
 
-    /// Whether it continues with what a node writes.
+    /// Whether the timeline follows a growing log.
     pub fn follows(&self) -> bool {
         self.follower.is_some()
     }
 
-    /// Opens the log again, to continue with what a node writes.
+    /// Reopens the log in follow mode.
     ///
     /// # Errors
-    /// Those of [`open`](Self::open); it is then as before.
+    /// Fails like [`open`](Self::open), leaving the timeline unchanged.
     pub fn follow(&mut self) -> Result<Stop> {
         let options = Options { follow: true, ..self.options.clone() };
         let (timeline, stop) = Self::open(&self.path, options, &())?;
@@ -264,9 +262,9 @@ impl Timeline {
         Ok(stop)
     }
 
-    /// Looks once what a node has written, and takes it in: the state at the end, with all that changed
-    /// since the last time, and whether the log is another one now. Nothing when nothing came, when it does
-    /// not [follow](Self::follow), or when `progress` ended it.
+    /// Polls once and applies new records. Returns the state at the end, all changes since the last call, and whether
+    /// the log diverged. Returns `None` if nothing is new, the timeline does not [follow](Self::follow) the log, or
+    /// `progress` cancels.
     ///
     /// # Errors
     /// Those of [`Follower::look`].

@@ -1,4 +1,4 @@
-//! The moments that one can step to.
+//! Stepping through a timeline.
 
 use super::{Progress, Timeline};
 use crate::ids::Offset;
@@ -8,18 +8,16 @@ use crate::record::{Frame, NoOpRecord};
 /// How far a step goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stride {
-    /// To the next record. Those that say nothing are skipped: an active controller writes a
-    /// NoOpRecord every half a second.
+    /// To the next record, skipping the NoOpRecords that an active controller writes every half second.
     Record,
-    /// To the end of the next batch that says anything: what the controller wrote at once.
+    /// To the end of the next batch (one write by the controller) that has more than NoOpRecords.
     Batch,
     /// To where the next snapshot was taken.
     Snapshot,
 }
 
 impl Timeline {
-    /// Where a step from a moment leads; nothing when there is no further moment that way, or when `progress`
-    /// ended the search.
+    /// Returns the offset one step away; `None` if there is none in that direction or `progress` cancels.
     pub fn step(&self, from: Offset, stride: Stride, forward: bool, progress: &dyn Progress) -> Option<Offset> {
         let log = self.log()?;
         let reach = self.reach();
@@ -37,7 +35,7 @@ impl Timeline {
             }
             _ => record(log, from, stride, forward, progress)?,
         };
-        // Where a stretch of the log begins or ends one can always stop, whatever is there.
+        // The start and end of an available range are always valid stops.
         let edge = match forward {
             true => nearest(from, true, ends),
             false => nearest(from, false, reach.iter().flat_map(|r| [r.first, r.last])),
@@ -50,7 +48,7 @@ impl Timeline {
     }
 }
 
-/// The nearest of some moments on one side of another.
+/// The offset nearest to `from` in the given direction.
 fn nearest(from: Offset, forward: bool, moments: impl Iterator<Item = Offset>) -> Option<Offset> {
     match forward {
         true => moments.filter(|moment| *moment > from).min(),
@@ -58,8 +56,8 @@ fn nearest(from: Offset, forward: bool, moments: impl Iterator<Item = Offset>) -
     }
 }
 
-/// The next record that says anything, or the last one of the next batch that has such. `Some(None)` when
-/// there is none.
+/// Finds the next record other than a NoOpRecord, or the end of the next batch that has one. Returns `Some(None)` if
+/// there is none, and `None` if cancelled.
 fn record(log: &Log, from: Offset, stride: Stride, forward: bool, progress: &dyn Progress) -> Option<Option<Offset>> {
     let first = log.segments().first().map(|file| file.batches().start);
     let first = first.unwrap_or(log.batch_count());
@@ -101,7 +99,7 @@ pub(super) fn begin(log: &Log, end: Offset, stride: Stride) -> Offset {
     }
 }
 
-/// The records of a batch that say anything.
+/// The records of a batch, except NoOpRecords.
 fn telling(batch: Batch<'_>) -> impl Iterator<Item = Record<'_>> {
     let control = batch.header().is_control();
     let records = batch.records().filter_map(Result::ok);

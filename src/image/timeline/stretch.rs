@@ -1,4 +1,4 @@
-//! A log from one snapshot on, with images that are kept on the way.
+//! A log from one snapshot on, with cached intermediate images.
 
 use super::{Effects, Progress};
 use crate::ids::Offset;
@@ -9,25 +9,24 @@ use crate::log::Log;
 use crate::source::RecordRef;
 use std::sync::Arc;
 
-/// So many batches before the last moment asked for images are kept.
+/// Images are cached this many batches before the last requested moment.
 const KEPT_BEFORE: [usize; 4] = [65_536, 4096, 256, 16];
-/// The most images that are kept.
+/// The maximum number of cached images.
 const KEPT: usize = 8;
 
 /// A log from one snapshot on.
 #[derive(Debug)]
 pub(super) struct Stretch {
     log: Arc<Log>,
-    /// The moment that it begins with: that of its snapshot, or the one before the log.
+    /// The starting point: the snapshot's last offset, or the offset before the log's first record.
     base: Offset,
-    /// The first moment that it shows; none when nobody knows which it is.
+    /// The first available offset; `None` if unknown.
     first: Option<Offset>,
-    /// The last one without a hole before it; none when it is that of the end of the log.
+    /// The last offset before any missing records; `None` for the end of the log.
     last: Option<Offset>,
     kept: Vec<Kept>,
 }
 
-/// An image that is kept.
 #[derive(Debug)]
 struct Kept {
     /// The batch that comes next.
@@ -60,18 +59,17 @@ impl Stretch {
         &self.log
     }
 
-    /// Continues with what the log has grown to.
+    /// Switches to a longer version of the log.
     pub(super) fn grow(&mut self, log: Arc<Log>) {
         self.log = log;
     }
 
-    /// Whether it shows the state at a moment.
+    /// Whether the state at `offset` is available in this stretch.
     pub(super) fn holds(&self, offset: Offset) -> bool {
         self.first.is_none_or(|first| first <= offset) && self.last.is_none_or(|last| offset <= last)
     }
 
-    /// The state up to an offset or to the end, and what the records after `since` did. Nothing when
-    /// `progress` ended it.
+    /// Returns the state at `until` or at the end, with the changes after `since`; `None` if `progress` cancels.
     pub(super) fn visit(
         &mut self,
         until: Option<Offset>,
@@ -82,7 +80,7 @@ impl Stretch {
         let since = since.max(self.base);
         let (whole, parts) = log.within(since);
         let paused = self.replay(whole, progress)?;
-        // Of the batch that `since` is inside of these are no part of the last step.
+        // If `since` is inside a batch, the records up to it are not part of the step.
         let before = parts.iter().filter_map(|place| log.batch(*place));
         let before = before.filter(|batch| batch.counts() && !batch.in_checkpoint());
         let before = before.flat_map(|batch| batch.records().filter_map(Result::ok));
@@ -106,14 +104,14 @@ impl Stretch {
         Some((state, listener.effects))
     }
 
-    /// Reads up to a batch, from the nearest image that is kept, and keeps some on the way.
+    /// Replays up to batch `to` from the nearest cached image, caching more images along the way.
     fn replay(&mut self, to: usize, progress: &dyn Progress) -> Option<Paused> {
         let nearest = self.kept.iter().rfind(|kept| kept.next <= to);
         let (mut at, mut paused) = match nearest {
             Some(kept) => (kept.next, kept.paused.clone()),
             None => (0, Paused::new(&self.log, |_| true)),
         };
-        // The first moment of all is always kept: without it the snapshot would be read again.
+        // Always cache the base image, to avoid reading the snapshot again.
         let (base, _) = self.log.within(self.base);
         let before = KEPT_BEFORE.map(|distance| to.saturating_sub(distance));
         let stops = [base].into_iter().chain(before).chain([to]);
@@ -137,8 +135,8 @@ impl Stretch {
         Some(paused)
     }
 
-    /// Keeps an image, and lets the one go that is missed least: those near to the last moment asked for
-    /// are close together, the others ever further apart.
+    /// Caches an image and, if the cache is full, evicts the least useful one. Images stay dense near the last
+    /// requested moment and get sparser with distance.
     fn keep(&mut self, next: usize, paused: &Paused, asked: usize) {
         let place = self.kept.partition_point(|kept| kept.next < next);
         if self.kept.get(place).is_some_and(|kept| kept.next == next) {
@@ -163,7 +161,7 @@ impl Stretch {
     }
 }
 
-/// Hears what the records after the first ones do.
+/// Collects changes, ignoring the first `skip` records.
 struct Listener {
     skip: usize,
     met: usize,

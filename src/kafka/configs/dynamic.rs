@@ -1,11 +1,11 @@
-//! Which dynamic configs brokers take.
+//! Which dynamic configs brokers accept.
 //!
-//! Kafka: `DynamicBrokerConfig` of 4.4.0, and what its configs are validated by.
+//! Kafka: `DynamicBrokerConfig` of 4.4.0, and the validators of its configs.
 
 use super::{Scope, config, definition, valid_values};
 use crate::kafka::codes::ConfigResourceType;
 
-/// Those that may be set for all brokers at once, sorted.
+/// Keys that can be set as a cluster-wide default, sorted.
 const FOR_ALL: &[&str] = &[
     "background.threads",
     "compression.gzip.level",
@@ -82,7 +82,7 @@ const FOR_ALL: &[&str] = &[
     "unclean.leader.election.enable",
 ];
 
-/// Those that only count when they are set for one broker, sorted.
+/// Keys that only take effect when set per broker, sorted.
 const FOR_ONE: &[&str] = &[
     "cordoned.log.dirs",
     "listener.security.protocol.map",
@@ -123,7 +123,7 @@ const FOR_ONE: &[&str] = &[
     "ssl.truststore.type",
 ];
 
-/// Of these, those that only count for one listener.
+/// The per-broker keys that also need a listener prefix.
 // Kafka: DynamicBrokerConfig.DYNAMIC_SECURITY_CONFIGS.
 const FOR_A_LISTENER: &[&str] = &[
     "ssl.key.password",
@@ -138,8 +138,8 @@ const FOR_A_LISTENER: &[&str] = &[
     "ssl.truststore.type",
 ];
 
-/// Why a broker of the newest release leaves out a dynamic config that is set for it, or for all, in words. None
-/// when it takes it; it takes whatever a key has that it does not know.
+/// Returns why a broker of the newest release ignores a per-broker or cluster-wide dynamic config, or `None` if it
+/// accepts it. Unknown keys accept any value.
 pub fn ignored(key: &str, value: &str, for_all: bool) -> Option<String> {
     let bare = config(Scope::Broker, key).filter(|definition| definition.is_current());
     let of_listener = key.starts_with("listener.name.");
@@ -161,7 +161,7 @@ pub fn ignored(key: &str, value: &str, for_all: bool) -> Option<String> {
 mod tests {
     use super::*;
 
-    // What brokers of 4.4.0 said when they started with these.
+    // Expected results come from starting 4.4.0 brokers with these configs.
     #[test]
     fn configs_are_ignored_as_by_a_broker() {
         for (key, value, for_all, taken) in [

@@ -1,4 +1,4 @@
-//! Which values of a config a broker takes.
+//! Which config values a broker accepts.
 //!
 //! Kafka: the validators of `LogConfig` and `AbstractKafkaConfig` in 4.4.0, and `ConfigDef.parseType`.
 
@@ -6,7 +6,7 @@ use super::{Config, Scope, Type, config};
 
 const ANY: i64 = i64::MAX;
 
-/// The least and the greatest value of numbers that have bounds beyond those of their type.
+/// The minimum and maximum of numeric configs with a narrower range than their type.
 const BOUNDS: &[(&str, i64, i64)] = &[
     ("background.threads", 1, ANY),
     ("compression.gzip.level", -1, 9),
@@ -75,12 +75,12 @@ const BOUNDS: &[(&str, i64, i64)] = &[
     ("share.coordinator.cached.buffer.max.bytes", 524_288, ANY),
 ];
 
-/// The least segment.bytes from 4.1 on, and before.
+/// The minimum segment.bytes from 4.1 on, and before 4.1.
 // Kafka: KAFKA-19080.
 const SEGMENT: i64 = 1_048_576;
 const OLD_SEGMENT: i64 = 14;
 
-/// The words that a text, or each of a list, must be one of.
+/// The allowed values of a string config, or of each item in a list config.
 const WORDS: &[(&str, &[&str])] = &[
     ("cleanup.policy", &["compact", "delete"]),
     ("compression.type", &["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"]),
@@ -89,13 +89,13 @@ const WORDS: &[(&str, &[&str])] = &[
     ("message.timestamp.type", &["CreateTime", "LogAppendTime"]),
 ];
 
-/// Why a broker of the newest release refuses a value of a topic's config, in words. None when it takes it; it
-/// takes whatever a key has that it does not know.
+/// Returns why a broker of the newest release rejects a topic config value, or `None` if it accepts it. Unknown keys
+/// accept any value.
 pub fn refusal(key: &str, value: &str) -> Option<String> {
     refused_by(config(Scope::Topic, key).filter(|definition| definition.is_current())?, value)
 }
 
-/// The same, by the definition of a topic's config or of a dynamic one of brokers.
+/// Like `refusal`, given the definition of a topic config or a dynamic broker config.
 pub(super) fn refused_by(definition: &Config, value: &str) -> Option<String> {
     let key = definition.name;
     // Java trims every character up to the space.
@@ -134,12 +134,12 @@ fn number(key: &str, value: &str, least: i64, greatest: i64) -> Option<String> {
     }
 }
 
-/// A number with a fraction, which may have to be a part of a whole.
+/// Validates a double. If `part` is set, it must be between 0 and 1.
 fn ratio(value: &str, part: bool) -> Option<String> {
-    // Java lets a letter for the type follow.
+    // Java allows a type suffix.
     let bare = value.strip_suffix(['f', 'F', 'd', 'D']).unwrap_or(value);
     match bare.parse::<f64>() {
-        // Java compares with the bounds, and NaN is beyond neither.
+        // NaN passes Java's range check, because both comparisons are false.
         Ok(ratio) if !part || ratio.is_nan() || (0.0..=1.0).contains(&ratio) => None,
         Ok(_) => Some("it must be 0 to 1".to_owned()),
         Err(_) if part => Some("it must be a number from 0 to 1".to_owned()),

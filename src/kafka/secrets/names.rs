@@ -1,6 +1,6 @@
-//! Names that suggest a secret: of keys that Kafka does not define, and inside values.
+//! Names that suggest a secret, used for undefined config keys and for names inside values.
 
-/// Anywhere in a name, with or without a point, hyphen or underscore between its words.
+/// Matched anywhere in a name, ignoring separators such as dots, hyphens and underscores.
 const TELLING: [&str; 13] = [
     "password",
     "passwd",
@@ -14,15 +14,15 @@ const TELLING: [&str; 13] = [
     "private",
     "apikey",
     "accesskey",
-    // basic.auth.user.info of schema registries: a user with his password.
+    // basic.auth.user.info of schema registries: a user name and password.
     "userinfo",
 ];
 
-/// Only as a word of its own: `db.pass`, not `bypass`.
+/// Matched only as a whole word: `db.pass`, not `bypass`.
 const WORDS: [&str; 7] = ["pass", "pw", "psk", "cred", "creds", "jwk", "jwks"];
 
-/// Whether a name suggests a secret; one with a character that its bytes did not give (U+FFFD represents
-/// what is no UTF-8) may hide such a word.
+/// Whether a name suggests a secret. A name with invalid UTF-8 (U+FFFD) also does, since that could hide a sensitive
+/// word.
 pub(super) fn tells(name: &str) -> bool {
     let joined: String = name.chars().filter(|c| c.is_alphanumeric()).collect();
     let joined = joined.to_lowercase();
@@ -31,7 +31,7 @@ pub(super) fn tells(name: &str) -> bool {
         || words(name).any(|word| WORDS.iter().any(|telling| word.eq_ignore_ascii_case(telling)))
 }
 
-/// Whether the last of several words is a key: `tls.key`, `accountKey`, not `monkey` or `key`.
+/// Whether the last of several words is "key": `tls.key`, `accountKey`, not `monkey` or `key`.
 pub(super) fn ends_in_key(name: &str) -> bool {
     let mut last = words(name).filter(|word| !word.is_empty());
     last.next().is_some() && last.last().is_some_and(|word| word.eq_ignore_ascii_case("key"))

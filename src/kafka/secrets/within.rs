@@ -1,12 +1,11 @@
-//! Secrets in values whose keys suggest none: passwords in addresses and options, keys in headers.
+//! Detects secrets under harmless-looking keys: passwords in URLs and options, and keys in headers.
 
 use super::names;
 
-/// How values begin that are keys or tokens whoever makes them: PEM, JSON web tokens, keys of clouds and
-/// of code hosts.
+/// Well-known prefixes of keys and tokens: PEM, JSON web tokens, and keys of cloud and code hosting providers.
 const KNOWN: [&str; 6] = ["-----BEGIN ", "eyJ", "AKIA", "ASIA", "ghp_", "glpat-"];
 
-/// Whether a value holds a secret, as far as its form shows.
+/// Whether a value looks like it contains a secret.
 pub(super) fn has_secret(value: &str) -> bool {
     KNOWN.iter().any(|start| value.contains(start))
         || has_user_of_address(value)

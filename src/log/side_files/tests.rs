@@ -34,7 +34,7 @@ fn quorum_states_of_both_versions() {
     }
 }
 
-/// A controller of 4.4.0 was started on each.
+/// Each case was checked by starting a 4.4.0 controller on it.
 #[test]
 fn quorum_states_have_every_field_of_their_version() {
     let fields = [
@@ -63,7 +63,7 @@ fn quorum_states_have_every_field_of_their_version() {
     }
 }
 
-/// A controller of 4.4.0 was started on each.
+/// Each case was checked by starting a 4.4.0 controller on it.
 #[test]
 fn partitions_have_a_topic_id_that_stands_for_one() {
     let read = |text: &str| partition_metadata(at("p"), text.as_bytes()).map(|p| p.topic_id);
@@ -99,7 +99,7 @@ fn leader_epochs_rise() {
     // The first start of an epoch stays, and a later entry drops what it contradicts.
     assert_eq!(read("0\n2\n1 0\n1 9\n"), Ok(vec![(Epoch(1), Offset(0))]));
     assert_eq!(read("0\n2\n1 5\n2 5\n"), Ok(vec![(Epoch(2), Offset(5))]));
-    // A controller of 4.4.0 was started on each of these.
+    // Each case was checked by starting a 4.4.0 controller on it.
     assert_eq!(read("0\n"), Ok(vec![]));
     for good in ["0\n1\n1  0\n", "0\n1\n1\t0\n", "0\n1\n1 0 \n"] {
         assert_eq!(read(good), Ok(vec![(Epoch(1), Offset(0))]), "{good:?}");

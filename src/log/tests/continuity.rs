@@ -1,8 +1,8 @@
-//! What the batches around one say of it. Each was compared with KafkaRaftLog of 4.4.0.
+//! Diagnosing a batch from its neighbors. Each case was compared with KafkaRaftLog of 4.4.0.
 
 use super::*;
 
-/// The third batch of a log of one each, with one bit of it changed.
+/// A log of single-record batches, with one bit flipped in the third.
 fn flipped(byte: usize, bit: u8) -> Log {
     let mut bytes: Vec<u8> = (0..5).flat_map(|n| batch(n, 1, &[NO_OP])).collect();
     let size = batch(0, 1, &[NO_OP]).len();
@@ -39,7 +39,7 @@ fn the_first_batch_of_a_segment_may_have_a_wrong_number_too() {
     ] {
         assert_eq!(only(&log).code, Code::MisnumberedBatch);
     }
-    // One that is renamed as a whole is not.
+    // A renamed segment is not a misnumbered batch.
     let renamed = Folder::new().segment(0, segment(2, 1)).open();
     assert_eq!(codes(&renamed), [Code::NameMismatch]);
 }
@@ -51,7 +51,7 @@ fn a_batch_with_a_wrong_epoch_is_named_and_not_the_next_one() {
     assert_eq!(problem.place.offset, Some(Offset(2)));
     assert_eq!(problem.found.as_deref(), Some("5"));
     assert!(problem.kafka.unwrap().contains("treats 5"));
-    // An epoch that lasts is one.
+    // An epoch that spans several batches is considered real.
     let two = [batch(1, 5, &[NO_OP]), batch(2, 5, &[NO_OP]), batch(3, 1, &[NO_OP])];
     let falls = only(&of_segment([batch(0, 1, &[NO_OP]), two.concat()].concat()));
     assert_eq!(falls.place.offset, Some(Offset(3)));

@@ -1,4 +1,4 @@
-//! Directories as one state, what is skipped, and files that are something else.
+//! Opening directories, ignored files, and files that are not metadata.
 
 use super::*;
 
@@ -94,7 +94,7 @@ fn a_checkpoint_inside_a_batch_and_one_ahead_of_the_log() {
     assert_eq!(later.apply_from(), Offset(6));
 }
 
-/// Whoever renames a snapshot makes Kafka drop the log for it.
+/// Renaming a snapshot makes Kafka drop the log in its favor.
 #[test]
 fn a_checkpoint_with_the_name_of_a_later_end_is_told_by_its_time() {
     let of = |last: i64| {
@@ -156,7 +156,7 @@ fn lone_checkpoints() {
     assert_eq!(codes(&headless), [Code::NoHeader, Code::NoFooter]);
 }
 
-/// Opens one file by itself and gives what it is said to be.
+/// Opens a file that is not metadata, and returns its description from the error.
 fn refused(folder: &Folder, name: &str) -> String {
     match Log::open(&folder.path().join(name), &Options::default()).unwrap_err().kind() {
         ErrorKind::NotMetadata { what, .. } => what.clone(),

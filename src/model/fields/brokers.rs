@@ -46,7 +46,7 @@ const VERSION_MAX: Field = Field::new("metadataVersionMax", T::Number, "level", 
 
 pub(in crate::model) static BROKER: &[Field] = &[
     Field::new("id", T::Number, "broker id", "its node.id").usual().identity().read(id),
-    // Kafka: BrokerRegistrationState: fenced counts before controlled shutdown.
+    // Kafka: BrokerRegistrationState: fenced takes precedence over controlled shutdown.
     Field::new("status", T::Text, "", "active, fenced, or in controlled shutdown").usual().follow(|o, to| {
         let Part::Broker(broker) = o.part() else {
             return to.null();
@@ -188,7 +188,7 @@ fn controller<'a>(object: &Object<'a>) -> Option<&'a crate::image::Controller> {
     }
 }
 
-/// What registrations of brokers and controllers say alike.
+/// An entry common to broker and controller registrations.
 enum Said<'a> {
     /// Name, host, port, and the code of the security protocol.
     Endpoint(Text<'a>, Text<'a>, u16, i16),
@@ -211,13 +211,12 @@ fn is_mark(name: Text<'_>) -> bool {
     name.bytes() == marks::DECOMMISSIONED.as_bytes()
 }
 
-/// The entry that says that a controller was decommissioned is a field of its own, unless its range is another than
-/// the one with which it is written.
+/// Whether this is the decommissioning feature entry with its usual range, which is shown as a separate field.
 fn is_plain_mark(name: Text<'_>, range: (i16, i16)) -> bool {
     is_mark(name) && range == marks::DECOMMISSIONED_RANGE
 }
 
-/// The three forms in which a patched Kafka writes a decommissioned controller.
+/// Which of its three forms patched Kafka used for the feature ranges of a decommissioned controller.
 fn ranges(object: &Object<'_>) -> &'static str {
     let (mut any, mut permissive) = (false, false);
     registration(object, &mut |part| {
@@ -248,12 +247,12 @@ fn metadata_version(object: &Object<'_>) -> Option<(i16, i16)> {
     found
 }
 
-/// The release whose newest level this is.
+/// The release whose highest metadata.version is `max`.
 fn release(max: i16) -> Option<String> {
     if let Some((release, _)) = levels::releases().find(|(_, latest)| *latest == max) {
         return Some(release.to_string());
     }
-    // Not the newest of a release: of one in the making, or unstable and let in by a setting.
+    // No release ends at this level: it is a development build, or unstable versions are enabled.
     let (level, first) = (levels::level(max)?, levels::first_known(max)?.to_string());
     Some(match level.name.split_once("-IV") {
         Some((named, _)) if named != first => format!("{first} unstable or {named}"),

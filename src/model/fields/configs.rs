@@ -1,4 +1,4 @@
-//! Fields of dynamic configs, static configs, configs in force, quotas and producer ids.
+//! Fields of dynamic, static and effective configs, quotas and producer ids.
 
 use super::{Field, Type as T};
 use crate::analysis::Setting;

@@ -1,4 +1,4 @@
-//! Fields of what was read: files, problems, transactions, and the record that last set an object.
+//! Fields of files, problems, transactions and record origins.
 
 use super::{Field, Type as T};
 use crate::error::Place;
@@ -47,19 +47,15 @@ named! {
     /// A small file beside segments and snapshots.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
     pub enum SideFile {
-        /// `leader-epoch-checkpoint`
         LeaderEpochs = "leader-epoch-checkpoint",
-        /// `meta.properties`
         MetaProperties = "meta.properties",
-        /// `partition.metadata`
         PartitionMetadata = "partition.metadata",
-        /// `quorum-state`
         QuorumState = "quorum-state",
     }
 }
 
 impl SideFile {
-    /// What it says, its path first; none when it was not found.
+    /// The file's path and contents, or `None` if it was not found.
     pub fn content(self, files: &SideFiles) -> Option<Fields> {
         Some(match self {
             Self::MetaProperties => {
@@ -102,7 +98,7 @@ impl SideFile {
     }
 }
 
-/// What a file is, in words.
+/// The display name of a file kind.
 pub fn file_kind(kind: FileKind) -> &'static str {
     match kind {
         FileKind::Segment { .. } => "log segment",
@@ -247,21 +243,21 @@ pub(in crate::model) static PROBLEM: &[Field] = &[
     }),
 ];
 
-/// A problem by itself as fields, those without a value left out.
+/// The non-empty fields of a problem that can be computed without the log.
 pub fn problem_fields(problem: &Problem) -> Fields {
     let fields =
         PROBLEM.iter().filter_map(|field| Some(Named { name: field.name.into(), value: field.of_problem(problem)? }));
     fields.filter(|field| !field.value.is_nothing()).collect()
 }
 
-/// One shape wherever a problem is written.
+/// Gives problems the same shape in every output.
 impl Serialize for Problem {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         problem_fields(self).serialize(to)
     }
 }
 
-/// What is lost, under the names that a problem has for it.
+/// Describes a loss with the same field names that problems use.
 pub fn lost_fields(lost: &Lost) -> Fields {
     let (first, last) = lost.offsets.unzip();
     Fields::new()
@@ -271,7 +267,7 @@ pub fn lost_fields(lost: &Lost) -> Fields {
         .with("lostBytes", lost.bytes.map(Value::Size).as_ref())
 }
 
-/// Where a record is, and who led when it was written.
+/// The location of a record, and the leader that wrote it.
 pub fn origin_fields(image: &Image, at: RecordRef) -> Option<Fields> {
     let origin = image.log().origin(at)?;
     let leader = image.quorum().leader_of(origin.epoch).filter(|_| !origin.in_checkpoint);
@@ -344,8 +340,8 @@ fn offered(batch: &Offered) -> Fields {
         .with("crc", batch.crc.map(i64::from))
 }
 
-/// The bytes of a record, the first of them when there are many. Where the CRC is wrong the type may be as well, so
-/// that no type is safe to show.
+/// Writes a record's value in hex, truncated if long. With a bad CRC the type may be corrupt too, so the value is
+/// always treated as secret.
 fn raw_value(value: &[u8], is_crc_right: bool, to: &mut dyn Sink) {
     /// Enough for all but the largest records.
     const SHOWN: usize = 1024;

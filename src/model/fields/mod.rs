@@ -1,4 +1,4 @@
-//! Fields of objects: each is described once, for every command, format and page of the docs.
+//! Field definitions, shared by all commands, output formats and docs.
 
 pub(super) mod brokers;
 pub(super) mod configs;
@@ -15,37 +15,36 @@ use crate::text::named;
 use std::fmt;
 
 named! {
-    /// What the values of a field are. Any may be null.
+    /// The type of a field's values. Every type is nullable.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum Type {
-        /// A whole number.
+        /// An integer.
         Number = "number",
-        /// A number with a fraction.
+        /// A floating-point number.
         Real = "real",
-        /// Bytes.
+        /// A size in bytes.
         Size = "size",
         Text = "text",
         Bool = "yes/no",
-        /// A point in time.
         Time = "time",
         /// A 16-byte id.
         Id = "id",
         Numbers = "numbers",
         Texts = "texts",
         Ids = "ids",
-        /// Addresses by the name of the listener.
+        /// Addresses by listener name.
         Endpoints = "endpoints",
-        /// Levels that are supported.
+        /// A range of supported levels.
         Range = "range",
-        /// The same by feature.
+        /// Supported ranges by feature.
         Ranges = "ranges",
-        /// Values with names, or a list of such.
+        /// A group of named values, or a list of such groups.
         Fields = "fields",
     }
 }
 
 impl Type {
-    /// The type of one element, when it is a list.
+    /// The element type, if this is a list type.
     pub fn element(self) -> Option<Self> {
         match self {
             Self::Numbers => Some(Self::Number),
@@ -55,49 +54,49 @@ impl Type {
         }
     }
 
-    /// Whether its values are amounts, which are at the right of a column.
+    /// Whether the type is numeric, and so right-aligned in tables.
     pub fn is_amount(self) -> bool {
         matches!(self, Self::Number | Self::Real | Self::Size)
     }
 }
 
-/// A field of a kind of objects.
+/// A field of an object kind.
 pub struct Field {
     /// Camel-case, the same in JSON, `--where`, `--only`, tables and `cat`.
     pub name: &'static str,
     pub kind: Type,
-    /// What its numbers count or identify; empty where the type says it.
+    /// What the number counts or identifies; empty if the type implies it.
     pub unit: &'static str,
     /// One line of help.
     pub about: &'static str,
-    /// Whether a table shows it when no columns are asked for.
+    /// Whether tables show it by default.
     pub usual: bool,
-    /// Whether it changes without anybody wanting it: epochs and incarnations.
+    /// Whether it changes on its own in normal operation, like epochs and incarnation ids.
     pub volatile: bool,
-    /// Whether it is part of what the object is called, and so the same on both sides of a comparison.
+    /// Whether it identifies the object, and so is equal on both sides of a diff.
     pub identity: bool,
     /// Whether all partitions of a topic have the same value.
     pub of_topic: bool,
-    /// Whether all that was last set by records of one snapshot has the same value.
+    /// Whether all objects last set by the same snapshot have the same value.
     pub of_snapshot: bool,
     follows: bool,
     get: Get,
 }
 
-/// The way to a value.
+/// How a field's value is obtained.
 #[derive(Clone, Copy)]
 enum Get {
-    /// A number of a partition; no record is read, so that filters over millions of them are quick.
+    /// A number stored in the partition. No record is decoded, so filtering millions of partitions is fast.
     Packed(fn(&Partition) -> Option<i64>),
-    /// A number of things in a partition, as quick.
+    /// A count stored in the partition, as fast as `Packed`.
     Counted(fn(&Partition) -> usize),
-    /// A list of brokers of a partition; whether one is in it is known without the record.
+    /// A partition's broker list. Membership can usually be tested without decoding the record.
     Brokers(BrokerList),
-    /// What the object's own records say.
+    /// Read from the object's own records.
     Read(fn(&Object<'_>, &mut dyn Sink)),
-    /// What a problem says by itself.
+    /// Read from a problem, without the log.
     Problem(fn(&Problem, &mut dyn Sink)),
-    /// What follows from the whole state. It is never compared.
+    /// Derived from the whole state. Never compared.
     Derive(for<'a> fn(&Object<'a>, &Derived<'a>, &mut dyn Sink)),
 }
 
@@ -143,7 +142,7 @@ impl Field {
         self
     }
 
-    /// The same field, which follows from others of the object and is not compared.
+    /// Marks the field as derived from the object's other fields, which excludes it from diffs.
     pub(super) const fn follows(mut self) -> Self {
         self.follows = true;
         self
@@ -174,7 +173,7 @@ impl Field {
         self
     }
 
-    /// A value that follows from the object's own records, and is not compared.
+    /// Sets a getter for a value that is derived from the object's own records and excluded from diffs.
     pub(super) const fn follow(self, get: fn(&Object<'_>, &mut dyn Sink)) -> Self {
         self.read(get).follows()
     }
@@ -184,17 +183,17 @@ impl Field {
         self
     }
 
-    /// Whether its value is made of parts with names.
+    /// Whether the value consists of named subfields.
     pub fn has_parts(&self) -> bool {
         matches!(self.kind, Type::Endpoints | Type::Ranges)
     }
 
-    /// Whether it follows from other fields or from the whole state.
+    /// Whether it is derived from other fields or from the whole state.
     pub fn is_derived(&self) -> bool {
         self.follows || matches!(self.get, Get::Derive(_))
     }
 
-    /// Writes its value; null for a derived one when nothing is given to derive it from.
+    /// Writes the value, or null if it depends on the whole state and `derived` is `None`.
     #[inline(always)]
     pub fn write<'a>(&self, object: &Object<'a>, derived: Option<&Derived<'a>>, to: &mut dyn Sink) {
         match self.get {
@@ -213,7 +212,7 @@ impl Field {
         }
     }
 
-    /// What a problem by itself says of it; none when that takes a log.
+    /// The field's value for `problem`, or `None` if it requires the log.
     pub(super) fn of_problem(&self, problem: &Problem) -> Option<Value> {
         let Get::Problem(get) = self.get else {
             return None;
@@ -223,14 +222,13 @@ impl Field {
         Some(kept.value())
     }
 
-    /// Its value, kept.
     pub fn value<'a>(&self, object: &Object<'a>, derived: Option<&Derived<'a>>) -> Value {
         let mut kept = Keep::default();
         self.write(object, derived, &mut kept);
         kept.value()
     }
 
-    /// Whether two objects have the same value, where that is known without making it.
+    /// A fast equality check that builds no values. False means different or unknown.
     pub(super) fn is_same(&self, one: &Object<'_>, other: &Object<'_>) -> bool {
         match self.get {
             Get::Packed(get) => one.partition().and_then(get) == other.partition().and_then(get),
@@ -239,7 +237,7 @@ impl Field {
         }
     }
 
-    /// Its value as a number, none for null; nothing for fields that do not have it ready.
+    /// Fast path for integers. Returns `Some(None)` for null, and `None` if the field has no fast path.
     #[inline]
     pub fn whole(&self, object: &Object<'_>) -> Option<Option<i64>> {
         match self.get {
@@ -249,7 +247,7 @@ impl Field {
         }
     }
 
-    /// Whether a broker is in its list, without making the list; nothing for other fields.
+    /// Whether the list contains `broker`, without building the list. `None` if the field is not a broker list.
     #[inline]
     pub fn has_broker(&self, object: &Object<'_>, broker: i64) -> Option<bool> {
         let Get::Brokers(list) = self.get else {

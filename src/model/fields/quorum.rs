@@ -1,4 +1,4 @@
-//! Fields of the quorum: voters, leaders by epoch, the ZooKeeper migration, and where the state ends.
+//! Fields of voters, epoch leaders, the ZooKeeper migration and the provenance.
 
 use super::{Field, Type as T};
 use crate::image::{EpochLeader, Voter};

@@ -72,7 +72,7 @@ pub(in crate::model) static TOKEN: &[Field] = &[
     Field::new("expiresAtLatest", T::Time, "", "latest possible expiry")
         .usual()
         .read(|o, to| to.put(token(o).map(|r| Timestamp(r.max_timestamp)))),
-    // Log time, so that the answer stays the same whenever it is asked.
+    // Uses log time, so the result does not depend on when the command runs.
     Field::new("state", T::Text, "", "valid or expired").derive(|o, d, to| {
         let now = d.state().image().provenance().time.0;
         to.put(token(o).map(|r| match r.expiration_timestamp {

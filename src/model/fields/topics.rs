@@ -95,7 +95,7 @@ pub(in crate::model) static PARTITION: &[Field] = &[
         .of_snapshot()
         .follow(|o, to| {
             to.put(o.partition().and_then(|partition| match partition.leader_record() {
-                // That of most was set by their last record.
+                // Usually the last record set the leader, and its origin is cached.
                 at if at == partition.last() => o.origin().map(|origin| origin.time),
                 at => o.log().origin(at).map(|origin| origin.time),
             }));

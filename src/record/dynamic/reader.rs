@@ -1,4 +1,4 @@
-//! The walk over the bytes of a record by its schema.
+//! Walks a record's bytes according to its schema.
 
 use super::{List, Struct, Value};
 use crate::bytes::{Cursor, Fault, Malformed, Read};
@@ -9,9 +9,9 @@ use std::ops::Range;
 /// What counts as well-formed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::record) enum Rules {
-    /// Everything must be as announced.
+    /// All declared sizes must match.
     Strict,
-    /// What Kafka's generated readers take: known tagged fields are read by type whatever their size.
+    /// What Kafka's generated readers accept: known tagged fields are read by type whatever their size.
     Kafka,
 }
 
@@ -23,7 +23,7 @@ pub(super) struct Tagged {
     pub(super) is_known: bool,
 }
 
-/// Moves over values of a record at one version, checking them.
+/// Reads and validates the values of one record version.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Reader {
     pub(super) version: i16,
@@ -33,12 +33,11 @@ pub(super) struct Reader {
 
 impl Reader {
     pub(super) fn new(schema: &Record, version: i16, rules: Rules) -> Self {
-        // Kafka: a version that is negative as a short meets only lower bounds of 0 and conditions
-        // above it.
+        // Kafka: a version that is negative as a short behaves like version 0.
         Self { version: version.max(0), highest: schema.versions.highest(), rules }
     }
 
-    /// Reads the length or count of something; 0 is null.
+    /// Reads a compact length or count: an unsigned varint of the length plus one, or 0 for null.
     pub(super) fn compact_length(self, cursor: &mut Cursor<'_>) -> Read<Option<u32>> {
         let length = crate::record::value::compact_length(cursor, &mut ())?;
         // Kafka: a length that is negative as an int is null too.
@@ -64,7 +63,7 @@ impl Reader {
         Ok(Struct { layout, reader: self, value, start, tags_at, end })
     }
 
-    /// Walks a section of tagged fields; `check`: whether their values are read on the way.
+    /// Walks a section of tagged fields. If `check` is set, also validates their values.
     pub(super) fn tags<'a>(
         self,
         layout: &'a schema::Struct,
@@ -129,7 +128,7 @@ impl Reader {
         value: &'a [u8],
     ) -> Read<Value<'a>> {
         let at = cursor.position();
-        // Kafka: a struct that may be null has a byte before it, below 0 for null.
+        // Kafka: a nullable struct is preceded by a byte that is negative for null.
         if matches!(field.kind, Type::Struct(_)) && field.nullable.contains(self.version) && cursor.i8()? < 0 {
             return Ok(Value::Null);
         }
@@ -191,7 +190,7 @@ impl Reader {
 
     /// Moves past the items of a list that begins at `at`, checking each.
     fn items<'a>(self, len: u32, at: usize, item: &'a Type, cursor: &mut Cursor<'a>, value: &'a [u8]) -> Read<()> {
-        // Nothing takes less than one byte, so that the loop ends with the bytes.
+        // Every item takes at least one byte, so the remaining input bounds the loop.
         if len as usize > cursor.left() {
             let what = Fault::Short { wanted: len.into(), left: cursor.left() as u64 };
             return Err(Malformed { at, what });
@@ -219,7 +218,7 @@ impl Reader {
     }
 }
 
-/// How many bytes each value of a type takes, when all take the same.
+/// The encoded size in bytes, for fixed-size types.
 fn fixed_size(kind: &Type) -> Option<usize> {
     match kind {
         Type::Bool | Type::Int8 => Some(1),

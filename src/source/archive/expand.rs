@@ -1,4 +1,4 @@
-//! The content of members, of which some are expanded only when they are asked for.
+//! Access to member contents, decompressing on demand.
 
 use super::{Archive, Data, too_much, zip};
 use crate::source::{Bytes, MemoryBudget};
@@ -6,17 +6,17 @@ use std::io;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-/// What a member has, and what is wrong with it; or why there is nothing.
+/// A member's bytes and any damage, or why it is unreadable.
 type Content<B = Bytes> = Result<(B, Option<Arc<str>>), Arc<str>>;
 
-/// A member as it is in a zip, or as an old snapshot is kept of a stream.
+/// A zip member, or an old snapshot from a stream that was compressed to save memory.
 #[derive(Debug)]
 pub(super) struct Packed {
     pub(super) held: Arc<Bytes>,
     pub(super) place: zip::Packed,
-    /// Bytes that it expands to.
+    /// Decompressed size in bytes.
     pub(super) size: u64,
-    /// The last of them, where they are known: a snapshot that is skipped is asked for no more.
+    /// The last decompressed bytes, if known, so that checking an unused snapshot's footer needs no decompression.
     pub(super) end: Box<[u8]>,
     pub(super) expanded: OnceLock<Content<Arc<Bytes>>>,
 }
@@ -26,9 +26,9 @@ impl Packed {
         Self { held, place, size, end: [].into(), expanded: OnceLock::new() }
     }
 
-    /// Packs bytes that will hardly be asked for.
+    /// Compresses bytes that are unlikely to be needed.
     pub(super) fn of(plain: &[u8]) -> Self {
-        /// Where the footer of a snapshot is looked for.
+        /// Trailing bytes to keep for the snapshot footer check.
         const END: usize = 256;
         let (packed, place) = zip::Packed::of(plain);
         let end = plain.get(plain.len().saturating_sub(END)..).unwrap_or_default();
@@ -36,7 +36,7 @@ impl Packed {
         Self { end: end.into(), ..Self::new(held, place, plain.len() as u64) }
     }
 
-    /// Whether the content is in the archive as it is.
+    /// Whether the member is stored uncompressed.
     pub(super) fn is_stored(&self) -> bool {
         self.place.is_stored()
     }
@@ -57,8 +57,7 @@ impl Packed {
 }
 
 impl Archive {
-    /// The bytes of a member, and what is wrong with them. `limit`: whether as many at its beginning
-    /// will do.
+    /// Returns a member's bytes and any damage. With `limit`, only that many leading bytes are needed.
     pub(in crate::source) fn bytes(&self, path: &Path, limit: Option<u64>) -> io::Result<(Bytes, Option<Arc<str>>)> {
         let missing = || io::Error::from(io::ErrorKind::NotFound);
         let member = self.member(path).ok_or_else(missing)?;

@@ -1,10 +1,10 @@
-//! What gzipped bytes expand to.
+//! Streaming gzip decompression.
 
 use super::tar::{Plain, Stream};
 use flate2::bufread::GzDecoder;
 use std::io::{self, BufRead, Read};
 
-/// A stream of one or more gzip members, read to its very end, so that all sums are checked.
+/// A stream of one or more gzip members, read to the end so that all checksums are verified.
 pub(super) struct Gzip<R> {
     /// None at the end.
     decoder: Option<GzDecoder<Plain<R>>>,
@@ -26,7 +26,7 @@ impl<R: BufRead> Read for Gzip<R> {
                 return Ok(read);
             }
             let mut rest = self.decoder.take().map(GzDecoder::into_inner);
-            // Tapes are filled up with zeros. Whoever writes to a pipe may not close it.
+            // Tapes are padded with zeros, and a pipe's writer might never close it.
             let next = rest.as_mut().and_then(|rest| rest.fill_buf().ok()?.first().copied());
             self.decoder = rest.filter(|_| next.is_some_and(|byte| byte != 0)).map(GzDecoder::new);
         }
@@ -53,7 +53,7 @@ impl<R: BufRead> Stream for Gzip<R> {
     }
 
     fn finish(&mut self, _: u64) -> io::Result<()> {
-        /// Nobody fills up more than this.
+        /// An upper bound on trailing padding.
         const FILLING: u64 = 1 << 20;
         self.skip(FILLING).map(drop)
     }

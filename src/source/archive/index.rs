@@ -1,4 +1,4 @@
-//! Which members an archive has, found out once when it is opened.
+//! Indexes an archive's members when it is opened.
 
 use super::expand::Packed;
 use super::keep::{Kept, Piece, TOPIC_DATA, Worth};
@@ -10,13 +10,13 @@ use std::ops::Bound;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
-/// What a member costs here and as a file that may be part of a log.
+/// The memory cost of a member, in the index and as a potential log file.
 const EACH_MEMBER: u64 = 1200;
-/// How often its name is kept: here, in listings, with the file.
+/// The number of copies of its name: in the index, in listings and with the file.
 const EACH_NAME: u64 = 4;
-/// Files of this size are kept also of a topic: its id is in one.
+/// Files up to this size are kept even for data topics, since one contains the topic id.
 const TINY: u64 = 4 << 10;
-/// What of a pipe brings something to the budget: 64 MiB, which makes 8 GiB.
+/// Only the first 64 MiB of a pipe add to the budget, which caps it at 8 GiB.
 const MET_AT_MOST: u64 = 64 << 20;
 
 impl Archive {
@@ -41,11 +41,12 @@ impl Archive {
         true
     }
 
-    /// Reads a tar: one that is held as it is, or one that comes once, of which something is kept.
+    /// Indexes a tar. Members are borrowed from `held` if given; otherwise the relevant ones are copied from the
+    /// stream.
     pub(super) fn index<S: Stream>(&mut self, mut tar: Tar<S>, held: Option<&Arc<Bytes>>) {
         let mut links = Vec::new();
         let mut faults = Vec::new();
-        // The directory of a partition, while its files come.
+        // The data partition directory currently being read.
         let mut topic: Option<PathBuf> = None;
         while let Some(entry) = tar.next(&mut |fault| faults.push(fault)) {
             self.allow(tar.position().min(MET_AT_MOST));
@@ -53,7 +54,7 @@ impl Archive {
             let data = match entry.kind {
                 Kind::Nothing => continue,
                 Kind::Link { target, symbolic } => {
-                    // Links cost what members cost, also those that lead nowhere.
+                    // Links are charged like members, even dangling ones.
                     if !self.budget.take(cost(&entry.name).saturating_add(cost(&target))) {
                         break;
                     }
@@ -91,7 +92,7 @@ impl Archive {
             }
         }
         tar.finish(&mut |fault| faults.push(fault));
-        // A stream that broke says so again whenever it is read.
+        // A broken stream repeats its error on every read.
         faults.dedup_by(|a, b| a.what == b.what);
         for fault in faults {
             self.tell(fault);
@@ -105,7 +106,7 @@ impl Archive {
         })
     }
 
-    /// Lets go of what was kept of a partition before its data came.
+    /// Frees the files that were kept before the directory turned out to be a data partition.
     fn drop_topic(&mut self, folder: &Path) {
         let from = (Bound::Included(folder), Bound::Unbounded);
         let below = self.members.range_mut::<Path, _>(from).take_while(|(name, _)| name.starts_with(folder));
@@ -114,7 +115,7 @@ impl Archive {
         }
     }
 
-    /// Packs the older one of two snapshots of a directory, since only the newest is read as a rule.
+    /// Compresses a directory's older snapshots, since usually only the newest is read.
     fn pack_older(&mut self, name: &Path) {
         /// Smaller ones are left as they are.
         const LARGE: u64 = 256 << 10;
@@ -128,7 +129,7 @@ impl Archive {
             let is_plain = matches!(member.data, Data::Plain(_, _, None)) && member.size >= LARGE;
             is_plain && name.parent() == Some(folder) && is_checkpoint(name)
         });
-        // Their names rise with their offsets.
+        // Their names sort by offset.
         let mut plain: Vec<_> = plain.map(|(_, member)| member).collect();
         plain.pop();
         for member in plain {
@@ -138,15 +139,15 @@ impl Archive {
         }
     }
 
-    /// Gives links the content of what they lead to.
+    /// Resolves links to their targets' contents.
     fn link(&mut self, links: Vec<(PathBuf, PathBuf, bool)>) {
-        /// How many links may lead to each other.
+        /// Limits the length of link chains.
         const ROUNDS: usize = 4;
         let mut open = links;
         for round in 0..=ROUNDS {
             let mut left = Vec::new();
             for (name, target, symbolic) in open {
-                // The path of a symbolic link begins where the link is, that of a hard one at the root.
+                // Symlinks are relative to their directory, hard links to the archive root.
                 let folder = name.parent().filter(|_| symbolic && target.is_relative());
                 let found = inner(folder.unwrap_or(Path::new("")), &target);
                 let member = found.and_then(|found| self.members.get(&found));
@@ -164,7 +165,7 @@ impl Archive {
         }
     }
 
-    /// Reads one file, or so much of it as shows that it is something else.
+    /// Reads a single file, stopping early if it is not metadata.
     pub(super) fn only(&mut self, name: &Path, mut stream: impl Stream) {
         let mut fault = None;
         let kept = self.keep(name, u64::MAX, |each| {
@@ -222,13 +223,13 @@ fn part(held: &Arc<Bytes>, entry: &tar::Entry) -> Data {
     Data::Plain(Arc::clone(held), start..place(entry.content.saturating_add(entry.size)), None)
 }
 
-/// What a path costs.
+/// The memory cost of a member with this name.
 fn cost(name: &Path) -> u64 {
     let length = name.as_os_str().len() as u64;
     EACH_MEMBER.saturating_add(length.saturating_mul(EACH_NAME))
 }
 
-/// A path in the archive, without what would lead out of it; nothing for its root.
+/// Resolves `path` against `folder` without escaping the archive. Returns `None` for the root.
 pub(super) fn inner(folder: &Path, path: &Path) -> Option<PathBuf> {
     let mut inner = folder.to_path_buf();
     for component in path.components() {

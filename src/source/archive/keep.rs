@@ -1,4 +1,4 @@
-//! What is kept of files that are read once: all that metadata can be read from, and nothing of a topic's data.
+//! Decides which streamed files to keep in memory: anything relevant to metadata, and no topic data.
 
 use super::{Archive, Data, too_much};
 use crate::source::Bytes;
@@ -6,15 +6,15 @@ use crate::source::growing::Growing;
 use std::path::Path;
 use std::sync::Arc;
 
-/// What a file is worth to whoever asks for metadata.
+/// Whether a streamed file is worth keeping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Worth {
     Kept,
-    /// Nothing: it holds a topic's data, and its directory is that of a partition.
+    /// Discard: it is topic data, so its directory is a data partition.
     TopicData,
-    /// Nothing: it is something else.
+    /// Discard: it is unrelated.
     Nothing,
-    /// More of it has to be seen.
+    /// More bytes are needed to decide.
     Unclear,
 }
 
@@ -26,7 +26,7 @@ pub(super) struct Piece<'a> {
     pub(super) bytes: &'a [u8],
     /// Where it is in the file.
     pub(super) at: u64,
-    /// How much of the archive was read for it.
+    /// Archive bytes consumed so far.
     pub(super) read: u64,
 }
 
@@ -41,7 +41,7 @@ pub(super) struct Kept {
 }
 
 impl Kept {
-    /// What there is of it, whatever it is worth.
+    /// Converts the bytes read to member data, regardless of `worth`.
     pub(super) fn into_data(self) -> Data {
         let all = 0..self.bytes.len();
         Data::Plain(Arc::new(self.bytes), all, self.fault)
@@ -49,19 +49,19 @@ impl Kept {
 }
 
 impl Archive {
-    /// Keeps a file of at most `size` bytes as far as it is worth it. `read` hands it over, and shows what is wrong
-    /// with it.
+    /// Buffers a file of at most `size` bytes, stopping if it is not worth keeping. `read` supplies the pieces and
+    /// returns a description of any damage.
     pub(super) fn keep(
         &mut self,
         name: &Path,
         size: u64,
         read: impl FnOnce(&mut Taker<'_>) -> Option<String>,
     ) -> Result<Kept, Arc<str>> {
-        /// What is read before it is asked what a file is worth.
+        /// Bytes to read before first classifying the file.
         const FIRST: usize = 64 << 10;
-        /// A first batch is never longer than this, so that nothing is unclear any more.
+        /// The maximum size of a first batch. A file still unclear beyond this is kept.
         const LAST: usize = 32 << 20;
-        /// Smaller files get no pages of their own.
+        /// Smaller files are copied to the heap instead of keeping their own mapping.
         const SMALL: usize = 16 << 10;
         let most = usize::try_from(size.min(crate::source::Source::GROWN_AT_MOST)).unwrap_or(usize::MAX);
         let growing = Growing::new(most, most).map_err(|_| "it does not fit into memory")?;
@@ -69,7 +69,7 @@ impl Archive {
         let mut refused = None;
         let fault = read(&mut |piece| {
             self.allow(piece.read);
-            // Zeros are there already, and take no memory until somebody writes them.
+            // The mapping is zero-filled, and untouched pages use no memory.
             let is_blank = piece.bytes.iter().all(|b| *b == 0);
             if !is_blank && !self.budget.take(piece.bytes.len() as u64) {
                 refused = Some(too_much());
@@ -97,7 +97,7 @@ impl Archive {
             return Err(why.into());
         }
         let there = growing.bytes();
-        // A small file that is something else may still be asked for.
+        // Keep other small files, since they may still be needed.
         if worth == Worth::Unclear && (self.worth)(name, there) == Worth::TopicData {
             worth = Worth::TopicData;
         }

@@ -1,4 +1,4 @@
-//! The members of a tar, one after the other: of a file that is one, or of a stream that expands to one.
+//! Reads tar members sequentially, from a file or a decompressing stream.
 
 use super::index::inner;
 use super::keep::{Piece, Taker};
@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use tar::{EntryType, GnuExtSparseHeader, GnuSparseHeader, Header, PaxExtensions};
 
 const BLOCK: u64 = 512;
-/// Tapes are written in records of so many bytes, the last one filled up with zeros.
+/// The tape record size. The last record is padded with zeros.
 const RECORD: u64 = 20 * BLOCK;
-/// What is read of a member at a time.
+/// The chunk size for reading a member.
 pub(super) const PIECE: usize = 64 << 10;
 /// The longest name: no system has longer paths.
 const LONGEST_NAME: usize = 4 << 10;
@@ -18,35 +18,33 @@ const LONGEST: u64 = 64 << 10;
 /// The most pieces that a sparse member may have.
 const PIECES: usize = 10_000;
 
-/// What is said of a tar that ends between its members.
+/// The message for a tar that is truncated between members.
 const CUT_AT_END: &str = "it is truncated: its last blocks are missing";
 
 /// Where a tar is read from.
 pub(super) trait Stream: Read {
-    /// Passes over bytes; returns how many there were.
+    /// Skips up to `bytes` bytes and returns the number skipped.
     fn skip(&mut self, bytes: u64) -> io::Result<u64>;
-    /// The byte of the archive's file that is read next.
+    /// The read position in the archive file.
     fn position(&self) -> u64;
-    /// Reads what fills up the last record, of so many bytes, and checks what can be checked at the end.
+    /// Consumes the last record's `filling` bytes of padding and runs any end-of-stream checks.
     fn finish(&mut self, filling: u64) -> io::Result<()>;
 }
 
-/// What a member is.
 #[derive(Debug)]
 pub(super) enum Kind {
     File,
-    /// Another member's content.
+    /// A link to another member.
     Link {
         target: PathBuf,
         symbolic: bool,
     },
     /// Something that cannot be read, and why.
     Refused(String),
-    /// Nothing that has content.
+    /// An entry without content, such as a directory.
     Nothing,
 }
 
-/// A member.
 #[derive(Debug)]
 pub(super) struct Entry {
     /// Where its content begins in the tar.
@@ -54,16 +52,16 @@ pub(super) struct Entry {
     /// Its path below the root of the archive.
     pub(super) name: PathBuf,
     pub(super) kind: Kind,
-    /// Bytes of the file.
+    /// The file size in bytes.
     pub(super) size: u64,
-    /// Offset and length of the parts of a sparse file that are there.
+    /// Offset and length of each stored region of a sparse file.
     pub(super) pieces: Option<Vec<(u64, u64)>>,
 }
 
 /// Something wrong with a tar.
 #[derive(Debug)]
 pub(super) struct Fault {
-    /// The byte of the archive's file.
+    /// The position in the archive file.
     pub(super) position: u64,
     pub(super) what: String,
 }
@@ -71,29 +69,29 @@ pub(super) struct Fault {
 /// Reads members.
 pub(super) struct Tar<S> {
     stream: S,
-    /// Bytes of the tar that were passed.
+    /// Tar bytes consumed so far.
     at: u64,
-    /// Bytes of the content of the last member, and of the padding behind it, that were not.
+    /// Unread content bytes of the current member, which `padding` follows.
     content: u64,
     padding: u64,
-    /// How far it is read.
+    /// The maximum number of bytes to read.
     most: u64,
 }
 
-/// What extended headers say of the member behind them.
+/// Extended header attributes for the next member.
 #[derive(Default)]
 struct Extended {
     name: Option<Vec<u8>>,
-    /// That of a sparse file: its usual field has a made-up one.
+    /// The real name of a sparse file, whose regular name field is a placeholder.
     sparse_name: Option<Vec<u8>>,
     link: Option<Vec<u8>>,
     size: Option<u64>,
-    /// The size of a sparse file, and the version of its form.
+    /// The real size of a sparse file. `sparse_form` is its format version.
     sparse: Option<u64>,
     sparse_form: Option<(u64, u64)>,
 }
 
-/// Whether a block is the header of a member: its sum is right.
+/// Whether a block is a member header with a valid checksum.
 pub(super) fn is_header(block: &[u8; BLOCK as usize]) -> bool {
     let header = Header::from_byte_slice(block);
     let Ok(stored) = header.cksum() else {
@@ -101,23 +99,23 @@ pub(super) fn is_header(block: &[u8; BLOCK as usize]) -> bool {
     };
     let field = 148..156;
     let bytes = block.iter().enumerate().map(|(at, byte)| {
-        // The sum counts its own field as blanks.
+        // The checksum treats its own field as spaces.
         if field.contains(&at) { b' ' } else { *byte }
     });
     let unsigned = bytes.clone().map(u32::from).fold(0, u32::wrapping_add);
-    // Some old writers counted bytes with their sign.
+    // Some old writers summed signed bytes.
     let signed = bytes.map(|byte| i32::from(byte as i8));
     let signed = signed.fold(0, i32::wrapping_add).cast_unsigned();
     block.first().is_some_and(|b| *b != 0) && (stored == unsigned || stored == signed)
 }
 
 impl<S: Stream> Tar<S> {
-    /// A tar of which at most so many bytes are read.
+    /// Creates a reader that consumes at most `most` bytes.
     pub(super) fn new(stream: S, most: u64) -> Self {
         Self { stream, at: 0, content: 0, padding: 0, most }
     }
 
-    /// The byte of the archive's file that is read next.
+    /// The read position in the archive file.
     pub(super) fn position(&self) -> u64 {
         self.stream.position()
     }
@@ -126,7 +124,7 @@ impl<S: Stream> Tar<S> {
         Fault { position: self.stream.position(), what: what.into() }
     }
 
-    /// The next member. What is wrong on the way to it is reported, and skipped as far as that goes.
+    /// Returns the next member. Damage is reported to `tell` and skipped where possible.
     pub(super) fn next(&mut self, tell: &mut dyn FnMut(Fault)) -> Option<Entry> {
         let found = self.find(tell);
         found.unwrap_or_else(|error| {
@@ -194,14 +192,14 @@ impl<S: Stream> Tar<S> {
         }
     }
 
-    /// So much content comes next, and padding up to a whole block.
+    /// Expects `content` bytes next, padded to a whole block.
     fn hold(&mut self, content: u64) {
         self.content = content;
         let blocks = content.div_ceil(BLOCK);
         self.padding = blocks.saturating_mul(BLOCK).saturating_sub(content);
     }
 
-    /// The content of an extended header; nothing when it is too long to be one.
+    /// Reads an extended header; `None` if it is too long.
     fn extension(&mut self, size: u64, tell: &mut dyn FnMut(Fault)) -> io::Result<Option<Vec<u8>>> {
         if size > LONGEST {
             tell(self.fault(format!("a name or attributes of {size} bytes")));
@@ -259,7 +257,7 @@ impl<S: Stream> Tar<S> {
                     target: path_of(&link.unwrap_or_default()),
                     symbolic: header.entry_type() == EntryType::Symlink,
                 };
-                // Some writers give a hard link the size of what it leads to; it has no content.
+                // Some writers give a hard link its target's size, but it has no content.
                 self.hold(0);
             }
             EntryType::GNUSparse => self.old_sparse(header, &mut entry)?,
@@ -271,9 +269,9 @@ impl<S: Stream> Tar<S> {
                 entry.kind = Kind::Nothing;
                 self.hold(0);
             }
-            // Of GNU tar: a label, a part of another volume, the names of a directory.
+            // GNU extensions: volume labels, multi-volume continuations and directory listings.
             kind if b"VMDN".contains(&kind.as_byte()) => entry.kind = Kind::Nothing,
-            // Tars of old mark directories by their names alone.
+            // Old tars mark directories only by a trailing slash.
             EntryType::Regular if path.ends_with(b"/") => entry.kind = Kind::Nothing,
             _ => match extended.sparse_form {
                 None => {}
@@ -301,8 +299,7 @@ impl<S: Stream> Tar<S> {
         Ok(Some(entry))
     }
 
-    /// The pieces of a sparse file as GNU tar has written them of old: in the header, and in blocks
-    /// behind it.
+    /// Reads an old-style GNU sparse map, stored in the header and the blocks after it.
     fn old_sparse(&mut self, header: &Header, entry: &mut Entry) -> io::Result<()> {
         let Some(gnu) = header.as_gnu() else {
             entry.kind = Kind::Refused("a sparse file without a sparse map".to_owned());
@@ -337,7 +334,7 @@ impl<S: Stream> Tar<S> {
         Ok(())
     }
 
-    /// The pieces of a sparse file in form 1.0: as text before the content.
+    /// Reads a format 1.0 sparse map, stored as text before the content.
     fn sparse(&mut self, size: Option<u64>, entry: &mut Entry) -> io::Result<()> {
         let mut numbers = Vec::new();
         let mut wanted = 1usize;
@@ -377,7 +374,7 @@ impl<S: Stream> Tar<S> {
         Ok(())
     }
 
-    /// Reads what fills up the last record.
+    /// Consumes the padding of the last record.
     pub(super) fn finish(&mut self, tell: &mut dyn FnMut(Fault)) {
         let filling = self.at.next_multiple_of(RECORD).saturating_sub(self.at);
         if let Err(error) = self.stream.finish(filling) {
@@ -385,8 +382,8 @@ impl<S: Stream> Tar<S> {
         }
     }
 
-    /// Hands over the content of the member that was found last, as long as more is wanted. The holes of a sparse
-    /// file are left out. Reports what is wrong with it.
+    /// Feeds the current member's content to `each` until it returns false, skipping sparse holes. Returns a
+    /// description of any damage.
     pub(super) fn content(&mut self, entry: &Entry, each: &mut Taker<'_>) -> Option<String> {
         let whole = [(0, entry.size)];
         let mut room = vec![0; PIECE.min(usize::try_from(entry.size).unwrap_or(PIECE))];
@@ -417,7 +414,7 @@ impl<S: Stream> Tar<S> {
     }
 }
 
-/// The content of the member that was found last.
+/// Reads the current member's content.
 impl<S: Stream> Read for Tar<S> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         let most = usize::try_from(self.content).unwrap_or(usize::MAX);
@@ -429,7 +426,7 @@ impl<S: Stream> Read for Tar<S> {
     }
 }
 
-/// Gives a sparse file its pieces when they rise, are in it, and are all of its content.
+/// Accepts a sparse map if its regions are ascending, in bounds, and add up to the stored size.
 fn set_pieces(entry: &mut Entry, size: Option<u64>, pieces: Vec<(u64, u64)>, stored: u64) {
     let mut end = Some(0u64);
     let mut sum = 0u64;
@@ -464,7 +461,7 @@ pub(super) fn fill(stream: &mut impl Read, out: &mut [u8]) -> io::Result<usize> 
     Ok(filled)
 }
 
-/// Bytes as they are, counted.
+/// A pass-through reader that counts bytes.
 pub(super) struct Plain<R> {
     from: R,
     passed: u64,

@@ -1,5 +1,4 @@
-//! The members of a zip: as its directory lists them, or, when that is missing, as they follow each
-//! other.
+//! Reads zip members from the central directory or, if that is missing, from the local headers.
 
 use super::tar::Fault;
 use crate::bytes::Cursor;
@@ -9,27 +8,26 @@ use rawzip::{CompressionMethod, ErrorKind, ZipArchive};
 use std::io::Read as _;
 use std::ops::Range;
 
-/// A member.
 #[derive(Debug)]
 pub(super) struct Entry {
-    /// Its path as it is there.
+    /// Its path as stored in the zip.
     pub(super) name: String,
-    /// Bytes of the file.
+    /// The file size in bytes.
     pub(super) size: u64,
-    /// What is to be expanded, or why it cannot be.
+    /// Its stored data, or why it is unreadable.
     pub(super) data: Result<Packed, String>,
 }
 
-/// Where the content of a member is, and how.
+/// The location and compression of a member's data.
 #[derive(Clone, Debug)]
 pub(super) struct Packed {
     pub(super) range: Range<usize>,
     deflated: bool,
-    /// The sum that its content should have; none when none is known.
+    /// The expected CRC, if known.
     crc: Option<u32>,
 }
 
-/// Hands over each member and each thing that is wrong; ends early when `each` says so.
+/// Calls `each` for every member until it returns false, and `tell` for every fault.
 pub(super) fn entries(bytes: &[u8], tell: &mut dyn FnMut(Fault), each: &mut dyn FnMut(Entry) -> bool) {
     match ZipArchive::from_slice(bytes) {
         Ok(zip) => listed(&zip, tell, each),
@@ -98,9 +96,9 @@ fn packed((start, end): (u64, u64), method: CompressionMethod, crc: Option<u32>)
     Ok(Packed { range: place(start)?..place(end)?, deflated: method == CompressionMethod::DEFLATE, crc })
 }
 
-/// Walks from member to member as long as they follow each other.
+/// Walks consecutive local headers.
 fn in_turn(bytes: &[u8], tell: &mut dyn FnMut(Fault), each: &mut dyn FnMut(Entry) -> bool) {
-    /// So much of members whose sizes are unknown is looked at: 256 MiB.
+    /// The total to decompress when measuring members of unknown size: 256 MiB.
     const LOOKED_AT: u64 = 256 << 20;
     let (mut at, mut left) = (0, LOOKED_AT);
     while let Some((entry, next)) = local(bytes, at, &mut left) {
@@ -119,13 +117,13 @@ fn in_turn(bytes: &[u8], tell: &mut dyn FnMut(Fault), each: &mut dyn FnMut(Entry
     }
 }
 
-/// A member by the header before it, and where the next one is when that is known. `left`: how many
-/// bytes may still be expanded to find out.
+/// Parses a member from its local header, and returns the next header's position if known. `left` is the remaining
+/// decompression budget for finding it.
 fn local(bytes: &[u8], at: usize, left: &mut u64) -> Option<(Entry, Option<usize>)> {
     /// The name and extra fields come after these bytes.
     const HEADER: usize = 30;
     const ENCRYPTED: u16 = 1;
-    /// Sizes and sum come after the content.
+    /// The sizes and CRC are in a data descriptor after the content.
     const TRAILED: u16 = 8;
     let mut c = Cursor::at(bytes, at);
     if c.take(4) != Ok(b"PK\x03\x04") {
@@ -179,7 +177,7 @@ fn local(bytes: &[u8], at: usize, left: &mut u64) -> Option<(Entry, Option<usize
     Some((Entry { name, size, data }, next))
 }
 
-/// How many deflated bytes are at the beginning, what they expand to, and whether they end.
+/// Measures a deflate stream: compressed size, decompressed size, and whether it is complete.
 fn deflated(bytes: &[u8], left: &mut u64) -> (usize, u64, bool) {
     let mut decoder = DeflateDecoder::new(bytes);
     let mut out = [0; 16 << 10];
@@ -199,42 +197,42 @@ fn deflated(bytes: &[u8], left: &mut u64) -> (usize, u64, bool) {
     (used.min(bytes.len()), size, whole)
 }
 
-/// The sum behind deflated content, and how many bytes it takes with the sizes after it.
+/// Returns the CRC and length of a data descriptor.
 fn trailer(bytes: &[u8]) -> (u32, usize) {
     let marked = bytes.starts_with(b"PK\x07\x08");
     let sum = bytes.get(if marked { 4..8 } else { 0..4 });
     let sum = sum.and_then(|b| b.try_into().ok()).map_or(0, u32::from_le_bytes);
     let size = if marked { 16 } else { 12 };
-    // Sizes of 64 bits where the next header only then is in its place.
+    // Assume 64-bit sizes if the next header does not line up otherwise.
     let fits = |size: usize| bytes.get(size..).is_none_or(|rest| rest.starts_with(b"PK"));
     let size = if fits(size) { size } else { size.saturating_add(8) };
     (sum, size)
 }
 
 impl Packed {
-    /// Deflates bytes, of which nothing else is in what it gives.
+    /// Deflates bytes into a buffer of their own.
     pub(super) fn of(plain: &[u8]) -> (Vec<u8>, Self) {
         let mut crc = Crc::new();
         crc.update(plain);
         let mut packed = Vec::new();
-        // What is read from memory does not fail.
+        // Reading from memory cannot fail.
         let _ = DeflateEncoder::new(plain, Compression::fast()).read_to_end(&mut packed);
         let range = 0..packed.len();
         (packed, Self { range, deflated: true, crc: Some(crc.sum()) })
     }
 
-    /// Whether the content is in the archive as it is.
+    /// Whether the member is stored uncompressed.
     pub(super) fn is_stored(&self) -> bool {
         !self.deflated
     }
 
-    /// The content, at most `limit` bytes of it, and what is wrong with it.
+    /// Decompresses at most `limit` bytes, and describes any damage.
     pub(super) fn expand(&self, bytes: &[u8], size: u64, limit: u64) -> (Vec<u8>, Option<String>) {
         let mut out = Vec::new();
         let stored = bytes.get(self.range.clone()).unwrap_or_default();
         let most = size.min(limit);
         let reserve = usize::try_from(most).unwrap_or(usize::MAX);
-        // Deflate makes at most some thousand bytes of one; a greater claim must not allocate.
+        // Deflate expands at most about a thousandfold, so do not preallocate for a larger declared size.
         if reserve <= stored.len().saturating_mul(1100) && out.try_reserve_exact(reserve).is_err() {
             return (out, Some("it does not fit into memory".to_owned()));
         }
@@ -258,7 +256,7 @@ impl Packed {
         (out, fault)
     }
 
-    /// Whether bytes have the right sum; if not, in words.
+    /// Verifies the CRC and returns a message on failure.
     pub(super) fn check(&self, bytes: &[u8]) -> Option<String> {
         let Some(stored) = self.crc else {
             return Some("the archive ends in the middle of it".to_owned());
@@ -272,8 +270,8 @@ impl Packed {
     }
 }
 
-/// A name. Those that are not UTF-8 are of old programs, in one of many code pages; what is no ASCII of
-/// them is replaced. Some on Windows write their own separator.
+/// Decodes a member name. Old programs use various code pages, so invalid UTF-8 is replaced. Some Windows programs use
+/// backslashes as separators.
 fn text(bytes: &[u8]) -> String {
     let name = String::from_utf8_lossy(bytes).into_owned();
     if name.contains('/') { name } else { name.replace('\\', "/") }

@@ -1,25 +1,23 @@
-//! What is wrong with a filter, and where.
+//! Filter errors and their positions.
 
 use crate::text::{display_width, escape};
 use std::fmt;
 use std::ops::Range;
 
-/// A filter that does not read.
+/// The error for an invalid filter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FilterError {
-    /// What is wrong.
     pub message: String,
-    /// The filter.
+    /// The full filter text.
     pub text: String,
-    /// The bytes of it that are wrong; empty at its end.
+    /// The byte range of the error; empty at the end of the input.
     pub span: Range<usize>,
-    /// What may have been meant, or what would do.
+    /// A suggested fix.
     pub hint: Option<String>,
 }
 
 impl FilterError {
-    /// The filter and below it marks under the part that is wrong, both safe for a terminal and of the
-    /// same width up to there.
+    /// Returns the filter, escaped for a terminal, and a line of carets aligned under the error.
     pub fn pointer(&self) -> (String, String) {
         let part = |range: Range<usize>| escape(self.text.get(range).unwrap_or_default());
         let before = display_width(&part(0..self.span.start));
@@ -37,7 +35,7 @@ impl fmt::Display for FilterError {
 
 impl std::error::Error for FilterError {}
 
-/// The same before it knows the text.
+/// A `FilterError` without the filter text.
 pub(super) struct Wrong {
     pub(super) message: String,
     pub(super) span: Range<usize>,

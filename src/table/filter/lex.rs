@@ -1,9 +1,9 @@
-//! Words and marks of a filter.
+//! The filter lexer.
 
 use super::error::Wrong;
 use std::ops::Range;
 
-/// A token with its bytes in the text.
+/// A token and its byte range in the input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Token {
     pub(super) kind: TokenKind,
@@ -21,10 +21,10 @@ pub(super) enum TokenKind {
     End,
 }
 
-/// Longer ones before those that they begin with.
+/// Each operator must come before its own prefixes.
 const MARKS: [&str; 14] = ["==", "=~", "!=", "!~", "<=", ">=", "<>", "=", "<", ">", "~", "(", ")", ","];
 
-/// Splits a text; the last token is always the end.
+/// Splits `text` into tokens. The last one is always `End`.
 pub(super) fn tokens(text: &str) -> Result<Vec<Token>, Wrong> {
     let mut tokens = Vec::new();
     let mut at = 0usize;
@@ -40,7 +40,7 @@ pub(super) fn tokens(text: &str) -> Result<Vec<Token>, Wrong> {
             quoted(rest, first)
                 .ok_or_else(|| Wrong::new(at..text.len(), "unclosed quote").hint(format!("add the closing {first}")))?
         } else {
-            // Commas in braces are of a pattern: orders-{a,b}.
+            // Commas inside braces belong to a glob: orders-{a,b}.
             let mut is_in_braces = false;
             let ends = |c: char| {
                 is_in_braces = c == '{' || is_in_braces && c != '}';
@@ -68,9 +68,8 @@ fn word(rest: &str, length: usize) -> TokenKind {
     TokenKind::Word(rest.get(..length).unwrap_or_default().to_owned())
 }
 
-/// A quoted value and its length with the quotes. In double quotes `\"`, `\\`, `\n`, `\r` and `\t`
-/// represent characters, and any other backslash is literal, as regular expressions want; in single
-/// quotes all is as it is.
+/// Lexes a quoted value and returns it with its length, quotes included. In double quotes, `\"`, `\\`, `\n`, `\r` and
+/// `\t` are escapes; other backslashes are kept for regular expressions. Single quotes have no escapes.
 fn quoted(rest: &str, quote: char) -> Option<(TokenKind, usize)> {
     let mut value = String::new();
     let mut chars = rest.char_indices().skip(1);

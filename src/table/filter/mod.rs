@@ -1,9 +1,9 @@
-//! Which rows to keep: `--where` and the browser's filters.
+//! The filter language of `--where` and the browser.
 //!
 //! ```text
 //! expression = expression "or" expression | expression "and" expression | "not" expression
 //!            | "(" expression ")" | test
-//! test       = FIELD                                        a field of yes or no
+//! test       = FIELD                                        a boolean field
 //!            | operand ("=" "!=" "<" "<=" ">" ">=") operand
 //!            | FIELD ("~" "!~") GLOB | FIELD "=~" REGEX
 //!            | FIELD "is" ["not"] "null"
@@ -12,9 +12,8 @@
 //! operand    = FIELD | "len" "(" LIST ")" | value
 //! ```
 //!
-//! Null equals null and an empty list and nothing else, is unequal to every other value, and is neither less
-//! nor greater than any. So a test is true or false, never unknown. It is also written as people see it:
-//! `none`, `-`, and -1 beside the ids of brokers, as Kafka has it.
+//! Null equals only null and the empty list, and is neither less nor greater than any value, so a test is always true
+//! or false. Null can also be written as it is displayed: `none`, `-`, or Kafka's -1 for broker ids.
 
 mod error;
 mod lex;
@@ -30,26 +29,25 @@ use crate::model::{Field, Form, Kind, Object, Value};
 use crate::text::Pattern;
 use std::cmp::Ordering;
 
-/// A filter that was read: it fits the fields of one kind.
+/// A parsed filter, type-checked against the fields of one kind.
 #[derive(Debug)]
 pub struct Filter(Expression);
 
 impl Filter {
-    /// Reads a filter for rows of a kind.
+    /// Parses a filter for rows of `kind`.
     ///
     /// # Errors
-    /// When the text is no filter, or a field, operator or value in it does not fit; with the place in
-    /// the text.
+    /// Fails on a syntax error or an invalid field, operator or value. The error includes the position.
     pub fn parse(text: &str, kind: Kind) -> Result<Self, FilterError> {
         parse::parse(text, kind).map(Self)
     }
 
-    /// Keeps the rows that have a text in their name or, where rows are few, in any usual field. Letters match
-    /// whatever their case unless the text has a capital. A partition is also found by `topic-3`. A text with wildcards
-    /// has to match the whole name.
+    /// A substring search: in the topic name for topics and partitions, otherwise in all default columns. It ignores
+    /// case unless `text` contains an uppercase letter. `topic-3` also finds a partition. A glob must match the whole
+    /// value.
     pub fn containing(text: &str, kind: Kind) -> Self {
         let fields: Vec<_> = match kind {
-            // Their name comes first.
+            // The first field is the topic name.
             Kind::Topic | Kind::Partition => kind.fields().take(1).collect(),
             _ => kind.fields().filter(|field| field.usual).collect(),
         };
@@ -69,8 +67,7 @@ impl Filter {
         Self(Expression::Any([anywhere].into_iter().chain(one_partition).collect()))
     }
 
-    /// Whether filters keep all partitions of the topic of one of them, or none; nothing when it depends
-    /// on the partition.
+    /// The result of the filters for all partitions of `object`'s topic, or `None` if it depends on the partition.
     pub(super) fn keep_alike<'a>(filters: &[Self], table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
         all_of(filters.iter().map(|filter| filter.0.holds_alike(table, object)))
     }
@@ -97,11 +94,11 @@ enum Test {
     OneOf(Operand, Vec<Value>),
     Holds(&'static Field, Operand),
     Matches(&'static Field, Matcher),
-    /// A text in a cell of one of these fields.
+    /// A substring search in any of these fields.
     Has(Vec<&'static Field>, Part),
 }
 
-/// A text to look for.
+/// A substring to search for.
 #[derive(Debug)]
 struct Part {
     text: String,
@@ -159,7 +156,7 @@ enum Matcher {
     Regex(regex::Regex),
 }
 
-/// Whether all hold, where some are not known: one that does not is enough.
+/// Three-valued AND, where `None` means unknown.
 fn all_of(parts: impl Iterator<Item = Option<bool>>) -> Option<bool> {
     let mut all = Some(true);
     for part in parts {
@@ -173,8 +170,7 @@ fn all_of(parts: impl Iterator<Item = Option<bool>>) -> Option<bool> {
 }
 
 impl Expression {
-    /// Whether it holds for all partitions of the topic of one of them, or for none; nothing when it
-    /// depends on the partition.
+    /// The result for all partitions of `object`'s topic, or `None` if it depends on the partition.
     fn holds_alike<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
         match self {
             Self::All(parts) => all_of(parts.iter().map(|part| part.holds_alike(table, object))),
@@ -212,7 +208,7 @@ impl Test {
         match self {
             Self::Is(field) => table.value(field, object) == Value::Bool(true),
             Self::Compare(left, comparison, right) => match (left.whole(object), right.whole(object)) {
-                // Most tests of millions of rows are of numbers.
+                // Fast path: most filters on large tables compare integers.
                 (Some(left), Some(right)) => comparison.holds_for(left, right),
                 _ => comparison.holds(&left.value(table, object), &right.value(table, object)),
             },
@@ -254,7 +250,7 @@ impl Operand {
         }
     }
 
-    /// Its value as a number, none for null; nothing where that is not at hand.
+    /// Fast path for integers. Returns `Some(None)` for null, and `None` if there is no fast path.
     fn whole(&self, object: &Object<'_>) -> Option<Option<i64>> {
         match self {
             Self::Field(field) => field.whole(object),
@@ -290,7 +286,7 @@ impl Comparison {
         }
     }
 
-    /// The same for numbers, none being null.
+    /// Like `holds`, but for integers. `None` means null.
     fn holds_for(self, left: Option<i64>, right: Option<i64>) -> bool {
         match (self, left, right) {
             (Self::Equal, ..) => left == right,
@@ -312,7 +308,7 @@ impl Comparison {
     }
 }
 
-/// The order of values of configs: that of numbers where both are, and none where only one is.
+/// Compares text such as config values: numerically if both are numbers, and `None` if only one is.
 fn text_order(left: &str, right: &str) -> Option<Ordering> {
     if let (Ok(left), Ok(right)) = (left.parse::<i64>(), right.parse::<i64>()) {
         return Some(left.cmp(&right));
@@ -326,7 +322,7 @@ fn text_order(left: &str, right: &str) -> Option<Ordering> {
 }
 
 fn equal(left: &Value, right: &Value) -> bool {
-    // Both look alike in a cell.
+    // Null and an empty list look the same in a table.
     if let (Value::List(list), Value::Null) | (Value::Null, Value::List(list)) = (left, right) {
         return list.is_empty();
     }

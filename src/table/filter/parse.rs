@@ -1,4 +1,4 @@
-//! From words to a filter that fits its fields.
+//! The filter parser and type checker.
 
 use super::error::{FilterError, Wrong};
 use super::lex::{Token, TokenKind, tokens};
@@ -8,9 +8,9 @@ use crate::model::{Field, Kind, Type, Value, directory_name};
 use crate::text::{Pattern, parse_time};
 use std::ops::Range;
 
-/// How deep expressions may nest: reading and testing them recurse.
+/// The maximum nesting depth. Parsing and evaluation are recursive.
 const DEEPEST: usize = 100;
-/// How much memory the program of one regular expression may take, in bytes.
+/// The maximum size of a compiled regular expression, in bytes.
 const LARGEST_REGEX: usize = 1 << 20;
 
 pub(super) fn parse(text: &str, kind: Kind) -> Result<Expression, FilterError> {
@@ -140,7 +140,7 @@ impl Parser {
         Ok(if negated { Expression::Not(Box::new(test)) } else { test })
     }
 
-    /// A side with nothing after it: a field of yes or no, or else an operator is missing.
+    /// Handles an operand without an operator, which is valid only for a boolean field.
     fn alone(&self, left: Side, span: Range<usize>) -> Result<Expression, Wrong> {
         let after = self.peek();
         match left {
@@ -225,7 +225,6 @@ impl Parser {
         }
     }
 
-    /// A side that has to be a field.
     fn expect_field(&self, side: Side, span: &Range<usize>) -> Result<&'static Field, Wrong> {
         match side {
             Side::Field(field) => Ok(field),
@@ -254,7 +253,7 @@ impl Parser {
                     return Err(Wrong::new(token.span, "the regular expression is too large"));
                 }
                 Err(error) => {
-                    // The last line says what is wrong; those before draw the place.
+                    // The last line is the message; earlier lines point at the position.
                     let error = error.to_string();
                     let what = error.lines().last().unwrap_or_default();
                     let what = what.trim().trim_start_matches("error: ");
@@ -324,12 +323,12 @@ impl Parser {
         Ok(Expression::Test(Test::Compare(left, comparison, right)))
     }
 
-    /// Whether a word at the left cannot be meant as a value of the other side's type.
+    /// Whether `left` is a bare word that is not a valid literal of type `kind`.
     fn is_unknown_field(&self, left: &Side, kind: Type) -> bool {
         matches!(left, Side::Word(word) if literal(word, kind).is_none())
     }
 
-    /// A side as a value of a type.
+    /// Converts `side` to an operand of type `kind`.
     fn operand(&self, side: Side, span: &Range<usize>, kind: Type) -> Result<Operand, Wrong> {
         match side {
             Side::Length(field) => {
@@ -364,7 +363,7 @@ impl Parser {
         }
     }
 
-    /// `(value, ...)`.
+    /// Parses `(value, ...)`.
     fn values(&mut self, kind: Type) -> Result<Vec<Value>, Wrong> {
         let open = self.next().span;
         let mut values = Vec::new();
@@ -433,8 +432,8 @@ impl Parser {
         Ok(Expression::Test(Test::Holds(field, operand)))
     }
 
-    /// The side of a value: next to texts and ids a bare word is no field, so that `status = fenced`
-    /// means what it says although there is a field of that name.
+    /// Parses the right-hand side. For text and ids a bare word is always a literal, so `status = fenced` works even
+    /// though there is a `fenced` field.
     fn value_side(&mut self, kind: Type) -> Result<(Side, Range<usize>), Wrong> {
         let token = self.peek();
         if let TokenKind::Word(word) = &token.kind
@@ -509,7 +508,7 @@ fn no_operator(span: Range<usize>) -> Wrong {
     )
 }
 
-/// What the values of a field are in a test.
+/// The type that a field has in filters.
 fn kind_of(field: &Field) -> Type {
     match field.kind {
         Type::Range | Type::Fields => Type::Text,
@@ -533,8 +532,8 @@ fn article(kind: Type) -> &'static str {
 }
 
 impl Operand {
-    /// What a value means beside this operand where that is something else: nobody has the id -1 in Kafka, and null here;
-    /// names that Kafka writes in capitals may be typed in small letters.
+    /// Normalizes a literal compared with this operand, or returns `None` if that is not needed. Kafka's id -1 becomes
+    /// null, and ACL enum names are uppercased.
     fn meant(&self, value: &Value) -> Option<Value> {
         const IN_CAPITALS: [&str; 4] = ["operation", "permissionType", "resourceType", "patternType"];
         match (self, value) {
@@ -546,7 +545,7 @@ impl Operand {
         }
     }
 
-    /// The same operand as it is meant beside the other one.
+    /// This operand, normalized for comparison with `other`.
     fn beside(&self, other: &Self) -> Self {
         match self {
             Self::Literal(value) => Self::Literal(other.meant(value).unwrap_or_else(|| value.clone())),
@@ -556,13 +555,13 @@ impl Operand {
     }
 }
 
-/// Whether a word represents null: also as cells and details write it, where it can be no text.
+/// Whether a word means null. The displayed forms `none` and `-` also do, except for text.
 fn is_null(word: &str, kind: Type) -> bool {
     let is_text = kind == Type::Text;
     word.eq_ignore_ascii_case("null") || !is_text && (word.eq_ignore_ascii_case("none") || word == "-")
 }
 
-/// The value that a word is in a type.
+/// Parses a literal of type `kind`.
 fn literal(word: &str, kind: Type) -> Option<Value> {
     match kind {
         Type::Number | Type::Real => number(word),

@@ -41,7 +41,7 @@ fn every_operator_does_what_it_says() {
         ("not id = 3", "1 2 4 5"),
         ("id = 1 or id = 2 and rack = nowhere", "1"),
         ("(id = 1 or id = 2) and rack = nowhere", ""),
-        // A word beside a text is a value, although brokers have a field `fenced`.
+        // A bare word compared with text is a literal, even though brokers have a `fenced` field.
         ("status = fenced", ""),
         ("status = active and not fenced", "1 2 3 4 5"),
         ("fenced = false", "1 2 3 4 5"),
@@ -101,7 +101,7 @@ fn lists_and_ids_are_looked_into() {
     assert_eq!(kept(&state, Kind::Partition, "topic", id), ["orders"]);
 }
 
-/// Whatever way people see that there is none, it is found.
+/// Every displayed form of null also works in filters.
 #[test]
 fn nothing_has_several_names() {
     let state = sample("kafka-4.4.0-dynamic/controller-3001");
@@ -124,7 +124,7 @@ fn nothing_has_several_names() {
     for filter in ["replicas is null", "leader != -1", "replicaCount = -1"] {
         assert_eq!(count(filter), 0, "{filter}");
     }
-    // A text may be so.
+    // For a text field, `none` is an ordinary string.
     assert_eq!(count("topic = none"), 0);
     assert_eq!(count("topic != none"), 19);
 }
@@ -171,7 +171,7 @@ fn mistakes_are_pointed_at() {
     assert_eq!(marks, "            ^^^^^^");
 }
 
-/// The marks are below the mistake also when what comes before it is wide or written out.
+/// The carets line up with the error even after wide or escaped characters.
 #[test]
 fn marks_are_placed_by_width() {
     let error = Filter::parse("topic = '日本\u{1b}' and x = 1", Kind::Partition).unwrap_err();
@@ -196,7 +196,7 @@ fn nesting_is_bounded() {
     assert_eq!(large.message, "the regular expression is too large");
 }
 
-/// Whatever the text, reading it ends in a filter or an error with a place inside the text.
+/// Any input yields a filter or an error whose span is within the input.
 #[test]
 fn random_texts_never_panic() {
     let parts = [
