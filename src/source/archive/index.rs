@@ -2,7 +2,7 @@
 
 use super::expand::Packed;
 use super::keep::{Kept, Piece, TOPIC_DATA, Worth};
-use super::tar::{self, Fault, Kind, Stream, Tar, fill};
+use super::tar::{self, Fault, Kind, Stream, Tar, salvage};
 use super::{Archive, Data, Member, zip};
 use crate::source::Bytes;
 use std::collections::btree_map::Entry;
@@ -56,6 +56,10 @@ impl Archive {
                 Kind::Link { target, symbolic } => {
                     // Links are charged like members, even dangling ones.
                     if !self.budget.take(cost(&entry.name).saturating_add(cost(&target))) {
+                        faults.push(Fault {
+                            position: tar.position(),
+                            what: "too many links; the rest is ignored".to_owned(),
+                        });
                         break;
                     }
                     links.push((entry.name, target, symbolic));
@@ -67,11 +71,13 @@ impl Archive {
                     Some(held) => part(held, &entry),
                     None => match self.member_of(&mut tar, &entry) {
                         Ok(kept) if kept.worth == Worth::TopicData => {
+                            self.budget.give(kept.charged);
                             self.drop_topic(folder);
                             topic = Some(folder.to_owned());
                             Data::Refused(TOPIC_DATA.into())
                         }
                         Ok(kept) if kept.worth == Worth::Nothing => {
+                            self.budget.give(kept.charged);
                             Data::Refused("it is ignored inside an archive; unpack it".into())
                         }
                         Ok(kept) => kept.into_data(),
@@ -172,14 +178,11 @@ impl Archive {
             let mut room = vec![0; tar::PIECE];
             let mut at = 0u64;
             loop {
-                let read = fill(&mut stream, &mut room);
-                let read = read.unwrap_or_else(|error| {
-                    fault = Some(Fault { position: stream.position(), what: error.to_string() });
-                    0
-                });
+                let (read, error) = salvage(&mut stream, &mut room);
+                fault = error.map(|error| Fault { position: stream.position(), what: error.to_string() });
                 let bytes = room.get(..read).unwrap_or_default();
                 let piece = Piece { bytes, at, read: stream.position().min(MET_AT_MOST) };
-                if read == 0 || !each(piece) {
+                if read == 0 || !each(piece) || fault.is_some() {
                     return None;
                 }
                 at = at.saturating_add(read as u64);

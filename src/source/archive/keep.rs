@@ -37,6 +37,8 @@ pub(super) type Taker<'a> = dyn FnMut(Piece<'_>) -> bool + 'a;
 pub(super) struct Kept {
     pub(super) bytes: Bytes,
     pub(super) worth: Worth,
+    /// Bytes taken from the budget, to be given back if the file is discarded.
+    pub(super) charged: u64,
     fault: Option<Arc<str>>,
 }
 
@@ -66,15 +68,17 @@ impl Archive {
         let most = usize::try_from(size.min(crate::source::Source::GROWN_AT_MOST)).unwrap_or(usize::MAX);
         let growing = Growing::new(most, most).map_err(|_| "it does not fit into memory")?;
         let (mut worth, mut ask_at) = (Worth::Unclear, FIRST);
-        let mut refused = None;
+        let (mut refused, mut charged) = (None, 0u64);
         let fault = read(&mut |piece| {
             self.allow(piece.read);
             // The mapping is zero-filled, and untouched pages use no memory.
             let is_blank = piece.bytes.iter().all(|b| *b == 0);
-            if !is_blank && !self.budget.take(piece.bytes.len() as u64) {
+            let cost = if is_blank { 0 } else { piece.bytes.len() as u64 };
+            if !self.budget.take(cost) {
                 refused = Some(too_much());
                 return false;
             }
+            charged = charged.saturating_add(cost);
             let hole = usize::try_from(piece.at).unwrap_or(usize::MAX).saturating_sub(growing.bytes().len());
             let length = hole.saturating_add(piece.bytes.len());
             let added = growing.add(length, |room| {
@@ -102,6 +106,6 @@ impl Archive {
             worth = Worth::TopicData;
         }
         let bytes = if there.len() <= SMALL { Bytes::Owned(there.into()) } else { Bytes::Growing(growing) };
-        Ok(Kept { bytes, worth, fault: fault.map(Into::into) })
+        Ok(Kept { bytes, worth, charged, fault: fault.map(Into::into) })
     }
 }

@@ -393,15 +393,15 @@ impl<S: Stream> Tar<S> {
                 let left = usize::try_from(end.saturating_sub(at)).unwrap_or(PIECE);
                 let wanted = left.min(room.len());
                 let piece = room.get_mut(..wanted).unwrap_or_default();
-                let read = match fill(self, piece) {
-                    Ok(read) => read,
-                    Err(error) => return Some(error.to_string()),
-                };
+                let (read, error) = salvage(self, piece);
                 let bytes = piece.get(..read).unwrap_or_default();
                 if read > 0 && !each(Piece { bytes, at, read: self.position() }) {
                     return None;
                 }
                 at = at.saturating_add(read as u64);
+                if let Some(error) = error {
+                    return Some(error.to_string());
+                }
                 if read < wanted {
                     let missing = end.saturating_sub(at);
                     return Some(format!("the archive is truncated: {missing} bytes are missing"));
@@ -448,17 +448,23 @@ fn set_pieces(entry: &mut Entry, size: Option<u64>, pieces: Vec<(u64, u64)>, sto
 }
 
 /// Reads until a buffer is full or the stream ends.
-pub(super) fn fill(stream: &mut impl Read, out: &mut [u8]) -> io::Result<usize> {
+fn fill(stream: &mut impl Read, out: &mut [u8]) -> io::Result<usize> {
+    let (filled, error) = salvage(stream, out);
+    error.map_or(Ok(filled), Err)
+}
+
+/// Like [`fill`], but also returns how much was read before an error.
+pub(super) fn salvage(stream: &mut impl Read, out: &mut [u8]) -> (usize, Option<io::Error>) {
     let mut filled = 0usize;
     while let Some(rest) = out.get_mut(filled..).filter(|rest| !rest.is_empty()) {
         match stream.read(rest) {
             Ok(0) => break,
             Ok(n) => filled = filled.saturating_add(n),
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(error),
+            Err(error) => return (filled, Some(error)),
         }
     }
-    Ok(filled)
+    (filled, None)
 }
 
 /// A pass-through reader that counts bytes.

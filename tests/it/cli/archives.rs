@@ -4,6 +4,9 @@ use super::{arg, kraftlens};
 use crate::support::{is_large, samples, walk};
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use kraftlens::ids::{Epoch, Offset, Timestamp};
+use kraftlens::log::writer::BatchWriter;
+use kraftlens::log::{Log, Options};
 use std::path::{Path, PathBuf};
 
 /// The directory and its archives have names of one length, so that columns stay where they are.
@@ -112,4 +115,46 @@ fn a_cut_tar_is_no_directory_without_a_log() {
         let ran = kraftlens(["info", arg(&path), "-o", "json"]);
         assert!(ran.status == 2 || ran.out.contains("\"bad-archive\""), "{end}: {}", ran.out);
     }
+}
+
+fn gzip(bytes: &[u8]) -> Vec<u8> {
+    let mut gzip = GzEncoder::new(Vec::new(), Compression::default());
+    std::io::Write::write_all(&mut gzip, bytes).unwrap();
+    gzip.finish().unwrap()
+}
+
+/// How many batches can be read from an archive with these bytes.
+fn batches_in(name: &str, bytes: &[u8]) -> usize {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join(name), bytes).unwrap();
+    Log::open(&folder.path().join(name), &Options::default()).unwrap().batch_count()
+}
+
+#[test]
+fn a_truncated_gzip_gives_what_comes_before_the_cut() {
+    let segment = "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/00000000000000000000.log";
+    let whole = gzip(&std::fs::read(samples().join(segment)).unwrap());
+    let name = "00000000000000000000.log.gz";
+    assert!((1..batches_in(name, &whole)).contains(&batches_in(name, &whole[..whole.len() / 2])));
+}
+
+#[test]
+fn discarded_topic_data_leaves_room_for_the_metadata() {
+    let mut data = Vec::new();
+    for offset in 0..64 {
+        BatchWriter::new(Offset(offset), Epoch(0), Timestamp(0)).record(None, Some(&[b'x'; 954])).write(&mut data);
+    }
+    data.resize(64 << 10, 0);
+    // Gzip members may follow each other, so the data is compressed only once.
+    let (packed, mut archive, mut metadata) = (gzip(&data), Vec::new(), Vec::new());
+    for partition in 0..800 {
+        let mut header = tar::Header::new_gnu();
+        header.set_path(format!("orders-{partition}/00000000000000000000.log")).unwrap();
+        header.set_size(data.len() as u64);
+        header.set_cksum();
+        archive.extend([&gzip(header.as_bytes())[..], &packed].concat());
+    }
+    tar_of(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &mut metadata);
+    archive.extend(gzip(&metadata));
+    assert_eq!(batches_in("node.tgz", &archive), batches_in("node.tar", &metadata));
 }
