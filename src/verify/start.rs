@@ -355,10 +355,13 @@ fn stops(log: &Log, problems: &Problems, dropped: bool) -> Vec<Step> {
     let latest = latest_checkpoint(log).map(|(.., path)| path);
     // Kafka loads only the newest snapshot.
     let unread = |file: &Arc<Path>| Some(file) != latest.as_ref() && log.passed_over().iter().any(|p| p.path == *file);
+    // Recovery truncates one segment and deletes those after it. Their names sort by offset.
+    let is_cut_off = |f: &Problem| {
+        cut.is_some_and(|cut| (&f.place.file, f.place.position) >= (&cut.file, cut.position))
+            && f.place.file.as_ref().is_some_and(segment)
+    };
     let in_log = |f: &Problem| {
-        let segment = f.place.file.as_ref().is_some_and(segment);
-        let gone = cut.is_some_and(|cut| cut.file == f.place.file && f.place.position >= cut.position);
-        segment && !gone && f.place.offset.is_none_or(|offset| offset >= log.apply_from())
+        f.place.file.as_ref().is_some_and(segment) && f.place.offset.is_none_or(|offset| offset >= log.apply_from())
     };
     let reading = |f: &&Problem| match f.code {
         Code::UnsupportedMagic | Code::BadCompression | Code::UnexpectedRecordForm | Code::BadControlRecord => {
@@ -379,7 +382,7 @@ fn stops(log: &Log, problems: &Problems, dropped: bool) -> Vec<Step> {
                 Some(known) => known,
                 None => *known.insert((file, !(unread(file) || dropped && segment(file)))),
             };
-            comes
+            comes && !is_cut_off(problem)
         })
     };
     let undecodable = |f: &&Problem| f.kafka.as_deref() == Some(STOPS_ALL);

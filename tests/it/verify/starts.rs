@@ -261,3 +261,15 @@ fn a_log_dir_without_its_identity_does_not_start() {
     };
     expect(both, &[], 6);
 }
+
+#[test]
+fn a_record_that_recovery_cuts_off_stops_nobody() {
+    for is_cut_off in [true, false] {
+        let node = Node::new();
+        node.edit(SEGMENTS[2], |bytes| {
+            *bytes.last_mut().unwrap() ^= u8::from(is_cut_off);
+            bytes.extend(batch(6, 1, &[vec![1, 99, 0, 0]]));
+        });
+        assert_eq!(does(&report(&node.path(""))).contains(&Does::StopsReading), !is_cut_off);
+    }
+}
