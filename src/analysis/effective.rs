@@ -158,7 +158,7 @@ impl<'a> EffectiveConfigs<'a> {
             .collect();
         let mut found = self.of_node(broker, &synonyms);
         // Topics do not inherit a null broker value.
-        found.retain(|setting| setting.value.is_some());
+        found.retain(|setting| setting.value.is_some() && (broker < 0 || !setting.is_ignored()));
         found.extend(default(ConfigResourceType::TOPIC, key));
         found
     }

@@ -33,7 +33,7 @@ pub(crate) enum NodeFormat {
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct NodeJson<'a> {
-    /// Leads back to the node when given as NODE.
+    /// Leads back to the node when given as ENTRY.
     pub(crate) path: &'a str,
     /// Of an object: what tables.json calls it.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -55,7 +55,7 @@ enum TreeFormat {
     Jsonl,
     /// What Kafka's metadata shell prints
     Kafka,
-    /// Kafka's tree as a server holds it, a {"path","kind","text"} a line; takes no NODE
+    /// Kafka's tree as a server holds it, a {"path","kind","text"} a line; takes no ENTRY
     KafkaJsonl,
 }
 

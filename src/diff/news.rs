@@ -496,8 +496,9 @@ pub fn standing(broker: &Broker) -> &'static str {
 
 /// `retention.ms 604800000 (7 days) -> 86400000 (1 day)`.
 fn setting(key: &str, (old, new): (Option<String>, Option<String>)) -> String {
-    // Quotas are floats, so drop a trailing `.0`.
-    let whole = |value: String| value.strip_suffix(".0").map(str::to_owned).unwrap_or(value);
+    // Quotas are floats, so drop a trailing `.0`. Their keys have no dots, unlike those of configs.
+    let whole =
+        |value: String| value.strip_suffix(".0").filter(|_| !key.contains('.')).map(str::to_owned).unwrap_or(value);
     let value = |value: String| match in_unit(key, &value) {
         Some(readable) => format!("{value} ({readable})"),
         None if value.is_empty() => "\"\"".to_owned(),

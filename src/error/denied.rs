@@ -8,7 +8,6 @@ use std::{fmt, io};
 pub struct Denied {
     /// The ancestor directory that blocks access; `None` if the path itself does.
     above: Option<PathBuf>,
-    is_folder: bool,
     /// Owner and mode.
     owner: Option<(Owner, u32)>,
 }
@@ -39,12 +38,12 @@ impl Denied {
     fn at(path: &Path) -> Self {
         let found = path
             .ancestors()
-            .find_map(|part| Some((part, look(part)?)))
+            .find_map(|part| Some((part, owner(&part.metadata().ok()?))))
             .filter(|(part, _)| !part.as_os_str().is_empty());
-        let Some((part, (is_folder, owner))) = found else {
-            return Self { above: None, is_folder: false, owner: None };
+        let Some((part, owner)) = found else {
+            return Self { above: None, owner: None };
         };
-        Self { above: (part != path).then(|| part.to_owned()), is_folder, owner }
+        Self { above: (part != path).then(|| part.to_owned()), owner }
     }
 
     /// What to do about it.
@@ -54,22 +53,15 @@ impl Denied {
 
 impl fmt::Display for Denied {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (&self.above, self.is_folder) {
-            (Some(above), _) => write!(f, "permission denied at {}", above.display())?,
-            (None, true) => f.write_str("permission denied")?,
-            (None, false) => f.write_str("permission denied")?,
+        match &self.above {
+            Some(above) => write!(f, "permission denied at {}", above.display())?,
+            None => f.write_str("permission denied")?,
         }
         match &self.owner {
             Some((owner, mode)) => write!(f, " (owner {owner}, mode {mode:04o})"),
             None => Ok(()),
         }
     }
-}
-
-/// Returns whether the path is a directory, and its owner and mode; `None` if it is inaccessible.
-fn look(path: &Path) -> Option<(bool, Option<(Owner, u32)>)> {
-    let metadata = path.metadata().ok()?;
-    Some((metadata.is_dir(), owner(&metadata)))
 }
 
 #[cfg(unix)]

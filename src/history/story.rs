@@ -555,6 +555,8 @@ fn nodes_together(happened: Vec<Happening>) -> Vec<Happening> {
             let (kind, id) =
                 object.split_once(':').filter(|(kind, _)| matches!(*kind, "broker" | "controller" | "voter"))?;
             let rest = one.words.strip_prefix(&format!("{kind} {id}"))?;
+            // A count of partitions belongs to one node.
+            (!rest.contains("partition")).then_some(())?;
             Some((kind.to_owned(), vec![id.parse().ok()?], rest.to_owned()))
         });
         let is_recent = |line: &&mut Line| one.time.0.saturating_sub(line.one.time.0) <= TOGETHER;

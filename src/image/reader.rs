@@ -277,7 +277,7 @@ impl<'a, O: Observer> Reader<'a, O> {
                 place(self.log, at),
                 format!("{} of version {version}, a draft that no release up to 4.4 reads", type_name(api_key)),
             )
-            .kafka("a controller of these releases stops at this record; brokers skip it");
+            .kafka("a controller of these releases stops at this record, and so does a broker that cannot decode it");
             problem.rest_loads = Some(true);
             self.found(problem, replay);
         }

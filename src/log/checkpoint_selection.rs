@@ -256,7 +256,7 @@ fn around_damage(
             own.edit(|problem| problem.steps = vec![Step { when: None, what: MOVE_AWAY.to_owned() }]);
         }
         reader.problems.extend(own);
-        let why = "it is damaged, and the other files give the same state";
+        let why = if instead { "it is damaged, and the other files give the same state" } else { "it is damaged" };
         reader.pass(&file.path, "checkpoint", why);
     }
     Choice { checkpoint, words: Some(words) }

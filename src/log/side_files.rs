@@ -296,7 +296,9 @@ fn bootstrap(_: Arc<Path>, bytes: &[u8]) -> Parsed<()> {
         if batch.is_empty() || header.count <= 0 {
             return Err("a batch has no records".into());
         }
-        has_level |= batch.windows(METADATA_VERSION.len()).any(|text| text == METADATA_VERSION);
+        // A compressed batch cannot be searched, and gets the benefit of the doubt.
+        has_level |= header.codec() != super::Codec::None
+            || batch.windows(METADATA_VERSION.len()).any(|text| text == METADATA_VERSION);
         rest = after;
     }
     if has_level { Ok(()) } else { Err("it has no metadata.version".into()) }

@@ -315,7 +315,7 @@ impl Code {
             ),
             Self::DraftVersion => help(
                 "A development build wrote the record.",
-                "A controller of a released Kafka stops at this record. Brokers skip it.",
+                "A controller of a released Kafka stops at this record, and so does a broker that cannot decode it.",
                 "Start the build that wrote it.",
             ),
             Self::SharedDirectory => help(

@@ -19,7 +19,7 @@ pub struct Piece<'a> {
     /// The nesting depth: 0 for the frame.
     pub depth: usize,
     /// The decoded meaning of a piece.
-    pub meaning: DecodedRecord<'a>,
+    pub meaning: Meaning<'a>,
     /// The field that the bytes belong to, as its struct and index.
     pub field: Option<(Struct<'a>, usize)>,
     /// Whether child pieces follow.
@@ -28,7 +28,7 @@ pub struct Piece<'a> {
 
 /// The decoded meaning of a piece.
 #[derive(Clone, Copy, Debug)]
-pub enum DecodedRecord<'a> {
+pub enum Meaning<'a> {
     /// The bytes have no value of their own.
     None,
     /// A numeric frame field.
@@ -51,7 +51,7 @@ pub fn pieces<'a>(bytes: &'a [u8], control: bool, schemas: &'a Schemas) -> Vec<P
         Err(_) => "the rest of the frame is unreadable",
     };
     let end = apart.pieces.iter().map(|piece| piece.span.end).max();
-    apart.leaf("(rest)", end.unwrap_or(0)..bytes.len(), 0, DecodedRecord::Unread(why));
+    apart.leaf("(rest)", end.unwrap_or(0)..bytes.len(), 0, Meaning::Unread(why));
     apart.pieces
 }
 
@@ -62,7 +62,7 @@ struct Apart<'a> {
 }
 
 impl<'a> Apart<'a> {
-    fn leaf(&mut self, path: &str, span: Range<usize>, depth: usize, meaning: DecodedRecord<'a>) {
+    fn leaf(&mut self, path: &str, span: Range<usize>, depth: usize, meaning: Meaning<'a>) {
         if span.is_empty() {
             return;
         }
@@ -83,7 +83,7 @@ impl<'a> Apart<'a> {
                 self.number("key.version", &mut inner, |c| c.i16().map(i64::from))?;
                 self.number("key.type", &mut inner, |c| c.i16().map(i64::from))?;
             }
-            _ => self.leaf("key", key.clone(), 0, DecodedRecord::None),
+            _ => self.leaf("key", key.clone(), 0, Meaning::None),
         }
         let value_size = self.number("valueLength", c, |c| c.varint().map(i64::from))?;
         let value = self.block(c, value_size)?;
@@ -99,7 +99,7 @@ impl<'a> Apart<'a> {
                 let name = format!("headers[{n}].{part}");
                 let size = self.number(&format!("{name}Length"), c, |c| c.varint().map(i64::from))?;
                 let block = self.block(c, size)?;
-                self.leaf(&name, block, 0, DecodedRecord::None);
+                self.leaf(&name, block, 0, Meaning::None);
             }
         }
         Ok(())
@@ -108,7 +108,7 @@ impl<'a> Apart<'a> {
     fn number(&mut self, name: &str, c: &mut Cursor<'a>, read: impl FnOnce(&mut Cursor<'a>) -> Read<i64>) -> Read<i64> {
         let start = c.position();
         let number = read(c)?;
-        self.leaf(name, start..c.position(), 0, DecodedRecord::Number(number));
+        self.leaf(name, start..c.position(), 0, Meaning::Number(number));
         Ok(number)
     }
 
@@ -126,14 +126,14 @@ impl<'a> Apart<'a> {
                 self.body(&control.data, at.start);
                 self.leftover(at.end.saturating_sub(control.leftover.len())..at.end);
             }
-            _ => self.leaf("value", at, 0, DecodedRecord::Unread("unknown control record")),
+            _ => self.leaf("value", at, 0, Meaning::Unread("unknown control record")),
         }
     }
 
     fn data(&mut self, at: Range<usize>) {
         let value = self.bytes.get(at.clone()).unwrap_or_default();
         let Ok(frame) = Frame::parse(value) else {
-            self.leaf("value", at, 0, DecodedRecord::Unread("not a metadata record frame"));
+            self.leaf("value", at, 0, Meaning::Unread("not a metadata record frame"));
             return;
         };
         let mut c = Cursor::at(self.bytes, at.start);
@@ -149,17 +149,17 @@ impl<'a> Apart<'a> {
             Err(dynamic::Undecoded::Body(..)) => {
                 let read = self.up_to_the_fault(value, at.start);
                 let rest = at.start.saturating_add(read.max(frame.body_at))..at.end;
-                self.leaf("data.(rest)", rest, 1, DecodedRecord::Unread("the rest of the record is unreadable"));
+                self.leaf("data.(rest)", rest, 1, Meaning::Unread("the rest of the record is unreadable"));
             }
             Err(_) => {
                 let rest = at.start.saturating_add(frame.body_at)..at.end;
-                self.leaf("data", rest, 1, DecodedRecord::Unread("unknown type or version"));
+                self.leaf("data", rest, 1, Meaning::Unread("unknown type or version"));
             }
         }
     }
 
     fn leftover(&mut self, span: Range<usize>) {
-        self.leaf("(leftover)", span, 1, DecodedRecord::Unread("left over after the record"));
+        self.leaf("(leftover)", span, 1, Meaning::Unread("left over after the record"));
     }
 
     /// Adds the fields decoded before the error. Returns the position in the value where they end.
@@ -173,14 +173,14 @@ impl<'a> Apart<'a> {
             }
             // The bytes between fields: list counts, struct presence bytes and tags.
             if end > 0 {
-                self.leaf("data.(mark)", shift(end..span.start, start), 1, DecodedRecord::None);
+                self.leaf("data.(mark)", shift(end..span.start, start), 1, Meaning::None);
             }
             end = span.end;
             let mut name = name.to_owned();
             if let Some(first) = name.get_mut(..1) {
                 first.make_ascii_lowercase();
             }
-            self.leaf(&format!("data.{name}"), shift(span, start), 1, DecodedRecord::None);
+            self.leaf(&format!("data.{name}"), shift(span, start), 1, Meaning::None);
         }
         end
     }
@@ -216,7 +216,7 @@ impl<'a> Apart<'a> {
 
     fn between(&mut self, path: &str, span: Range<usize>, tags_at: usize, start: usize, depth: usize) {
         let word = if span.start >= tags_at { "(tags)" } else { "(present)" };
-        self.leaf(&format!("{path}.{word}"), shift(span, start), depth, DecodedRecord::None);
+        self.leaf(&format!("{path}.{word}"), shift(span, start), depth, Meaning::None);
     }
 
     fn value(
@@ -238,7 +238,7 @@ impl<'a> Apart<'a> {
                 path: path.clone(),
                 span: shift(span.clone(), start),
                 depth,
-                meaning: DecodedRecord::Value(value),
+                meaning: Meaning::Value(value),
                 field,
                 has_parts,
             });
@@ -263,13 +263,13 @@ impl<'a> Apart<'a> {
         let mut at = span.start;
         for (n, (item, part)) in list.iter().enumerate() {
             if at < part.start {
-                let count = DecodedRecord::Number(i64::try_from(list.len()).unwrap_or(i64::MAX));
+                let count = Meaning::Number(i64::try_from(list.len()).unwrap_or(i64::MAX));
                 self.leaf(&format!("{path}.(count)"), shift(at..part.start, start), depth, count);
             }
             at = part.end;
             self.value(format!("{path}[{n}]"), part, item, field, start, depth);
         }
-        self.leaf(&format!("{path}.(rest)"), shift(at..span.end, start), depth, DecodedRecord::None);
+        self.leaf(&format!("{path}.(rest)"), shift(at..span.end, start), depth, Meaning::None);
     }
 }
 

@@ -4,7 +4,7 @@ use super::secrecy::{self, hides};
 use crate::log::{Batch, Record};
 use crate::record::Frame;
 use crate::record::dynamic::Value;
-use crate::record::pieces::{DecodedRecord, Piece, pieces};
+use crate::record::pieces::{Meaning, Piece, pieces};
 use crate::text::{Escaped, JavaDouble};
 
 /// The fields of a batch header of magic 2: name, first byte, length.
@@ -106,17 +106,17 @@ fn is_hidden(piece: &Piece<'_>, hides_value: bool, hides_bytes: bool) -> bool {
     let in_value = piece.depth > 0 || piece.path == "value";
     match piece.field {
         _ if hides_value && in_value => true,
-        Some((data, index)) => !matches!(piece.meaning, DecodedRecord::Value(Value::Null)) && hides(&data, index),
-        None => hides_bytes && !matches!(piece.meaning, DecodedRecord::Number(_)),
+        Some((data, index)) => !matches!(piece.meaning, Meaning::Value(Value::Null)) && hides(&data, index),
+        None => hides_bytes && !matches!(piece.meaning, Meaning::Number(_)),
     }
 }
 
 fn says(piece: &Piece<'_>) -> String {
     match piece.meaning {
-        DecodedRecord::None => String::new(),
-        DecodedRecord::Number(n) => n.to_string(),
-        DecodedRecord::Unread(why) => why.to_owned(),
-        DecodedRecord::Value(value) => match value {
+        Meaning::None => String::new(),
+        Meaning::Number(n) => n.to_string(),
+        Meaning::Unread(why) => why.to_owned(),
+        Meaning::Value(value) => match value {
             Value::Null => "null".to_owned(),
             Value::Bool(b) => b.to_string(),
             Value::Int(n) => n.to_string(),

@@ -337,7 +337,10 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
             [] => Ok(()),
             left => {
                 let text = format!("{} bytes left over:", left.len());
-                write!(f, "  {} {}", self.bad(text), Bytes(left))
+                match self.hides_control_bytes() {
+                    true => write!(f, "  {} {}", self.bad(text), super::secrecy::REDACTED),
+                    false => write!(f, "  {} {}", self.bad(text), Bytes(left)),
+                }
             }
         }
     }

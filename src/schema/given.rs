@@ -104,9 +104,8 @@ fn jar_below(folder: &Path) -> Option<PathBuf> {
             let name = path.file_name()?.to_str()?;
             let version = name.strip_prefix("kafka-metadata-")?.strip_suffix(".jar")?;
             let other = ["-sources", "-javadoc", "-test"].iter().any(|kind| version.ends_with(kind));
-            (!other).then(|| (version.len(), version.to_owned()))
+            (!other).then(|| version.split(['.', '-']).map_while(|part| part.parse().ok()).collect::<Vec<u32>>())
         };
-        // Pick the newest. Comparing lengths first sorts 4.10.0 after 4.9.0.
         paths.filter_map(|path| Some((version(&path)?, path))).max().map(|(_, path)| path)
     };
     jars(folder).or_else(|| jars(&folder.join("libs")))

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 // Java: Properties.load.
 pub fn properties(text: &str) -> Result<BTreeMap<String, String>, String> {
     let mut all = BTreeMap::new();
-    let mut lines = text.split(['\n', '\r']);
+    let mut lines = text.lines().flat_map(|line| line.split('\r'));
     while let Some(line) = lines.next() {
         let mut line = line.trim_start().to_owned();
         if line.is_empty() || line.starts_with(['#', '!']) {
@@ -18,9 +18,7 @@ pub fn properties(text: &str) -> Result<BTreeMap<String, String>, String> {
         }
         while line.chars().rev().take_while(|c| *c == '\\').count() & 1 == 1 {
             line.pop();
-            // Splitting CRLF yields an extra empty line.
-            let next = lines.find(|next| !next.is_empty()).unwrap_or_default();
-            line.push_str(next.trim_start());
+            line.push_str(lines.next().unwrap_or_default().trim_start());
         }
         let (key, rest) = word(&line, |c| c == '=' || c == ':' || c.is_whitespace())?;
         let rest = rest.trim_start();
@@ -77,6 +75,9 @@ mod tests {
         assert_eq!(pair("d"), Some("eA\t\\"));
         assert_eq!(pair("empty"), Some(""));
         assert_eq!(all.len(), 4);
+        // A continuation ends at a blank line, and CRLF is no blank line.
+        assert_eq!(properties("a=1\\\n\nb=2").unwrap()["a"], "1");
+        assert_eq!(properties("a=1\\\r\n2").unwrap()["a"], "12");
         assert!(properties("a=\\u00").is_err());
     }
 }

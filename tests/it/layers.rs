@@ -16,7 +16,7 @@ const ROWS: &[&[&str]] = &[
     &["carve", "diff", "verify", "history", "activity", "preflight", "impact", "audit", "log_dirs", "compare"],
     &["tree", "table", "record_text"],
     &["diagnosis"],
-    &["page", "export", "redact", "report", "bundle"],
+    &["page"],
     &["overview"],
     &["tui", "cli"],
 ];

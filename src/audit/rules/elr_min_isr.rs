@@ -53,8 +53,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             default = Some(value);
             continue;
         }
-        let default =
-            default.as_ref().map_or_else(|| "no default".to_owned(), |default| format!("a default of {default}"));
+        let default = default.as_deref().unwrap_or("not set");
         let what = format!("{value}, but the cluster default is {default}");
         hits.add(&Id::Config(resource.clone(), MIN_ISR.into()), at, what);
         own.push(&resource.name);

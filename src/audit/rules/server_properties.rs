@@ -86,7 +86,10 @@ fn roles(file: &ServerProperties) -> Option<Fault> {
 fn no_voters(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
     let image = context.image();
     let last = image.quorum().leaders().last().filter(|last| !last.voters.is_empty())?;
-    if image.quorum().voters().is_some() || image.kraft_level() != Some(0) || file.get(STATIC_VOTERS).is_some() {
+    if image.quorum().voters().is_some()
+        || image.kraft_level() != Some(0)
+        || file.get(STATIC_VOTERS).is_some_and(|voters| !voters.trim().is_empty())
+    {
         return None;
     }
     let address = |id: &NodeId| {

@@ -382,7 +382,7 @@ impl Line<'_, '_, '_> {
                 let key = self.step.record.key().unwrap_or_default();
                 match dynamic::decode_control(Schemas::builtin(), key, value) {
                     Ok(Some(control)) => {
-                        fields(out, &control.data, (!self.reveal).then_some(hides), false);
+                        fields(out, &control.data, (!self.reveal).then_some(hides), hides_bytes);
                     }
                     _ => self.value(out, hides_bytes),
                 }

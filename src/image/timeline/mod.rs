@@ -30,6 +30,8 @@ pub struct Timeline {
     follower: Option<Follower>,
     /// The last moment that [`advance`](Self::advance) reported.
     told: Option<Offset>,
+    /// A truncation that is not reported yet, because the read after it was cancelled.
+    diverged: Option<Diverged>,
 }
 
 /// How many stretches are kept open: each holds an image of its own.
@@ -93,6 +95,7 @@ impl Timeline {
             reach: OnceLock::new(),
             follower: None,
             told: None,
+            diverged: None,
         };
         let log = timeline.open_at(at)?;
         if timeline.options.follow {
@@ -272,7 +275,6 @@ impl Timeline {
         let (Some(follower), Some(stretch)) = (&mut self.follower, self.stretches.first_mut()) else {
             return Ok(None);
         };
-        let mut other = None;
         match follower.look(stretch.log())? {
             None => {}
             Some(log::News::More(log)) => {
@@ -284,11 +286,11 @@ impl Timeline {
                 self.stretches.clear();
                 self.enter(log, None);
                 self.told = Some(parted.at.plus(-1));
-                other = Some(parted);
+                self.diverged = Some(parted);
             }
         }
         let (last, told) = (self.last(), self.told);
-        let (Some(last), true) = (last, last != told || other.is_some()) else {
+        let (Some(last), true) = (last, last != told || self.diverged.is_some()) else {
             return Ok(None);
         };
         let since = told.filter(|told| *told < last).unwrap_or(last.plus(-1));
@@ -296,6 +298,6 @@ impl Timeline {
         if stop.is_some() {
             self.told = Some(last);
         }
-        Ok(stop.map(|stop| (stop, other)))
+        Ok(stop.map(|stop| (stop, self.diverged.take())))
     }
 }

@@ -119,7 +119,7 @@ pub(super) fn refused_by(definition: &Config, value: &str) -> Option<String> {
 
 fn number(key: &str, value: &str, least: i64, greatest: i64) -> Option<String> {
     let Some(number) = value.parse().ok().filter(|n| (least..=greatest).contains(n)) else {
-        let bits = if greatest == i64::MAX { 64 } else { 32 };
+        let bits = greatest.count_ones().saturating_add(1);
         return Some(format!("it must be a whole number of {bits} bits"));
     };
     let (_, from, to) = BOUNDS.iter().find(|(name, ..)| *name == key)?;

@@ -36,8 +36,10 @@ fn a_broker_takes_the_strongest_of_all_places() {
 fn a_topic_takes_from_its_leader_what_it_does_not_set() {
     let mut records = cluster();
     records.extend([
-        config(4, "2", "log.retention.minutes", Some("5")),
-        config(4, "", "log.retention.hours", Some("-1")),
+        config(4, "2", "log.retention.ms", Some("300000")),
+        config(4, "", "log.retention.ms", Some("-1")),
+        // The broker ignores it, as in case KF-07.
+        config(4, "4", "log.retention.ms", Some("")),
         broker(4, 3, 33, "d", &[("log.retention.hours", Some("2"))]),
     ]);
     let state = state(&records);
