@@ -5,8 +5,9 @@ mod archives;
 mod files;
 
 use rayon::prelude::*;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 /// Names that a terminal would act on, or a reader could not tell apart.
@@ -63,9 +64,10 @@ struct Ran {
 /// resident with some 18 MiB, which say nothing of what a file does to it, so there only what the program
 /// made itself is counted.
 fn taken_by(id: u32) -> Option<u64> {
+    static OURS: LazyLock<PathBuf> = LazyLock::new(|| std::fs::canonicalize(env!("CARGO_BIN_EXE_kraftlens")).unwrap());
     // For a moment after it was started a process still has the memory of this one.
     let program = std::fs::read_link(format!("/proc/{id}/exe")).ok()?;
-    if program != std::fs::canonicalize(env!("CARGO_BIN_EXE_kraftlens")).ok()? {
+    if program != *OURS {
         return None;
     }
     let status = std::fs::read_to_string(format!("/proc/{id}/status")).ok()?;

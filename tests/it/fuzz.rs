@@ -9,6 +9,7 @@ mod corpus;
 mod targets;
 
 use crate::support::samples;
+use std::collections::BTreeSet;
 
 /// Numbers that only look random: the same in each run.
 struct Random(u64);
@@ -60,12 +61,10 @@ fn every_target_holds_on_its_seeds_and_on_small_changes_of_them() {
             "batches" | "carve" | "codecs" | "schema" | "side_files" | "filter" | "glob" => 500,
             _ => 5000,
         };
-        for seed in &seeds {
-            target(seed);
-        }
-        for n in 0..changes {
-            let changed = random.change(&seeds[n % seeds.len()]);
-            target(&changed);
+        let changed: Vec<_> = (0..changes).map(|n| random.change(&seeds[n % seeds.len()])).collect();
+        // Copies of one log give the same seeds.
+        for input in BTreeSet::from_iter(seeds.iter().chain(&changed)) {
+            target(input);
         }
     }
 }

@@ -1,8 +1,9 @@
 //! Every sentence of the program is in `tests/words.txt`, which this writes: a change of words is read there as prose.
 
 use crate::support::project;
-use regex::Regex;
+use regex::{Regex, RegexSet};
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 /// Words to avoid, and what to write instead.
 const RULED_OUT: &[(&str, &str)] = &[
@@ -31,11 +32,13 @@ const RULED_OUT: &[(&str, &str)] = &[
 /// The text literals of a source file, up to its tests.
 fn literals(source: &str) -> Vec<String> {
     let source = source.split("#[cfg(test)]\nmod tests {").next().unwrap();
-    let token =
-        Regex::new(r##"(?s)//[^\n]*|'(?:\\.[^']*|[^\\'])'|r#"(.*?)"#|\br"([^"]*)"|"((?:[^"\\]|\\.)*)""##).unwrap();
-    let broken = Regex::new(r"\\\n\s*").unwrap();
-    let found = token.captures_iter(source).filter_map(|token| token.iter().skip(1).flatten().next());
-    let text = |literal: regex::Match<'_>| broken.replace_all(literal.as_str(), "").replace("\\\"", "\"");
+    static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r##"(?s)//[^\n]*|'(?:\\.[^']*|[^\\'])'|r#"(.*?)"#|\br"([^"]*)"|"((?:[^"\\]|\\.)*)""##).unwrap()
+    });
+    static BROKEN: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\\n\s*").unwrap());
+    let tokens = TOKEN.find_iter(source).map(|token| token.as_str()).filter(|token| token.starts_with(['r', '"']));
+    let found = tokens.map(|token| &token[token.find('"').unwrap() + 1..token.rfind('"').unwrap()]);
+    let text = |literal| BROKEN.replace_all(literal, "").replace("\\\"", "\"");
     found.map(text).collect()
 }
 
@@ -61,10 +64,9 @@ fn sources(folder: &Path, all: &mut Vec<PathBuf>) {
 fn sentences_are_plain_and_written_down() {
     // What is in braces is a name of the code.
     let names = Regex::new(r"\{[^{}]*\}").unwrap();
-    let rule = |(words, ours): &(&str, &'static str)| {
-        (Regex::new(&format!(r"(?i)(^|[\s(])({words})($|[\s,.;:)])")).unwrap(), *ours)
-    };
-    let rules: Vec<(Regex, &str)> = RULED_OUT.iter().map(rule).collect();
+    let rule = |(words, _): &(&str, &str)| format!(r"(?i)(^|[\s(])({words})($|[\s,.;:)])");
+    let rules = RegexSet::new(RULED_OUT.iter().map(rule)).unwrap();
+    let better = |text: &str| rules.matches(text).into_iter().map(|rule| RULED_OUT[rule].1);
     let mut files = Vec::new();
     sources(&project().join("src"), &mut files);
     files.sort();
@@ -80,8 +82,7 @@ fn sentences_are_plain_and_written_down() {
         for sentence in sentences {
             page.push_str(&format!("{sentence}\n"));
             let words = names.replace_all(sentence, "");
-            let rule = rules.iter().find(|(ruled_out, _)| ruled_out.is_match(&words));
-            if let Some((_, ours)) = rule {
+            for ours in better(&words) {
                 wrong.push(format!("{name}: {sentence}\n  better: {ours}"));
             }
         }
@@ -94,8 +95,7 @@ fn sentences_are_plain_and_written_down() {
     for text in help.chain(codes) {
         for line in text.lines().map(str::trim).filter(|line| is_sentence(line) && seen.insert((*line).to_owned())) {
             page.push_str(&format!("{line}\n"));
-            let broken = rules.iter().filter(|(ruled_out, _)| ruled_out.is_match(line));
-            wrong.extend(broken.map(|(_, ours)| format!("help: {line}\n  better: {ours}")));
+            wrong.extend(better(line).map(|ours| format!("help: {line}\n  better: {ours}")));
         }
     }
     std::fs::write(project().join("tests/words.txt"), &page).unwrap();

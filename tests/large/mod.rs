@@ -18,6 +18,26 @@ pub(crate) fn topic_id(topic: u32) -> Uuid {
     uuid(0x5ca1_ab1e, u64::from(topic) + 1000)
 }
 
+/// Points an encoded PartitionRecord or PartitionChangeRecord at a partition, which is far faster than encoding it again.
+fn readdress(value: &mut [u8], topic: Uuid, partition: u32) {
+    value[3..7].copy_from_slice(&partition.to_be_bytes());
+    value[7..23].copy_from_slice(&topic.0);
+}
+
+/// A PartitionRecord with replicas on the leader and the next two brokers.
+fn partition_led_by(leader: i32, in_sync: usize) -> Vec<u8> {
+    let brokers: Vec<i32> = (0..3).map(|n| (leader + n) % 100).collect();
+    let dirs: Vec<Owned> = brokers.iter().map(|&b| uuid(0xd12, b as u64 + 1000).into()).collect();
+    let value = record("PartitionRecord", 1)
+        .set("Isr", brokers[..in_sync].to_vec())
+        .set("Replicas", brokers)
+        .set("Leader", leader)
+        .set("LeaderEpoch", 4)
+        .set("PartitionEpoch", 9)
+        .set("Directories", Owned::from(dirs));
+    value.to_bytes().unwrap()
+}
+
 /// Writes it into a directory and tells where. Each partition has three replicas among 100 brokers and
 /// directories, as a cluster at 4.0-IV0 writes them.
 pub(crate) fn checkpoint(folder: &Path, topics: u32, partitions: u32) -> PathBuf {
@@ -30,30 +50,17 @@ pub(crate) fn checkpoint_with(folder: &Path, topics: u32, partitions: u32, shrun
     let mut writer = CheckpointWriter::new(Epoch(3), TIME, TIME, &[]);
     let feature = record("FeatureLevelRecord", 0).set("Name", "metadata.version");
     writer.push(&feature.set("FeatureLevel", 22).to_bytes().unwrap());
+    let mut values: Vec<_> = (0..100).map(|leader| [3, 2].map(|in_sync| partition_led_by(leader, in_sync))).collect();
     for topic in 0..topics {
         let id = topic_id(topic);
         let name = format!("team-{:02}.topic-{topic:06}", topic % 50);
-        let value = record("TopicRecord", 0).set("Name", name).set("TopicId", id);
-        writer.push(&value.to_bytes().unwrap());
+        // A TopicRecord: frame, type, version, name, id, no tags.
+        writer.push(&[&[1, 2, 0, name.len() as u8 + 1], name.as_bytes(), &id.0, &[0]].concat());
         for partition in 0..partitions {
-            let brokers: Vec<i32> = (0..3).map(|n| ((topic + partition + n) % 100) as i32).collect();
-            let dirs: Vec<Owned> = brokers.iter().map(|&b| uuid(0xd12, b as u64 + 1000).into()).collect();
-            let list = |ids: &[i32]| Owned::from(ids.to_vec());
-            let number = topic * partitions + partition;
-            let is_shrunk = each.is_some_and(|each| number.is_multiple_of(each));
-            let isr = if is_shrunk { &brokers[..2] } else { &brokers };
-            let value = record("PartitionRecord", 1)
-                .set("PartitionId", partition as i32)
-                .set("TopicId", id)
-                .set("Replicas", list(&brokers))
-                .set("Isr", list(isr))
-                .set("RemovingReplicas", list(&[]))
-                .set("AddingReplicas", list(&[]))
-                .set("Leader", brokers[0])
-                .set("LeaderEpoch", 4)
-                .set("PartitionEpoch", 9)
-                .set("Directories", Owned::from(dirs));
-            writer.push(&value.to_bytes().unwrap());
+            let is_shrunk = each.is_some_and(|each| (topic * partitions + partition).is_multiple_of(each));
+            let value = &mut values[(topic + partition) as usize % 100][usize::from(is_shrunk)];
+            readdress(value, id, partition);
+            writer.push(value);
         }
     }
     let path = folder.join(checkpoint_name(END, Epoch(3)));
@@ -68,15 +75,12 @@ pub(crate) fn changes(folder: &Path, topics: &[Uuid], partitions: u32) {
     let all = topics.len() as u32 * partitions;
     let mut log = Vec::new();
     let mut batch = None;
+    let mut value = record("PartitionChangeRecord", 0).set("Isr", vec![1, 2]).set("Leader", 1).to_bytes().unwrap();
     for n in 0..all {
         let partition = (u64::from(n) * 997 % u64::from(all)) as u32;
-        let value = record("PartitionChangeRecord", 0)
-            .set("PartitionId", (partition % partitions) as i32)
-            .set("TopicId", topics[(partition / partitions) as usize])
-            .set("Isr", Owned::from(vec![1, 2]))
-            .set("Leader", 1);
+        readdress(&mut value, topics[(partition / partitions) as usize], partition % partitions);
         let begun = batch.take().unwrap_or_else(|| BatchWriter::new(END.plus(n.into()), Epoch(40), TIME));
-        let grown = begun.record(None, Some(&value.to_bytes().unwrap()));
+        let grown = begun.record(None, Some(&value));
         match n % 1000 == 999 || n + 1 == all {
             true => grown.write(&mut log),
             false => batch = Some(grown),

@@ -7,7 +7,7 @@ use kraftlens::image::State;
 use kraftlens::log::{Log, Moment, Options};
 use kraftlens::model::Kind;
 use kraftlens::tree::{Component, Secrets, Tree, split};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::path::Path;
 use std::sync::Arc;
@@ -62,21 +62,18 @@ pub(crate) fn kafkas(text: &str) -> Lines {
 
 /// The nodes that only one tree has, or of which the texts differ; whether each is a directory.
 fn differing(before: &Lines, after: &Lines) -> BTreeMap<String, bool> {
-    let paths: BTreeSet<&String> = before.keys().chain(after.keys()).collect();
-    paths
-        .into_iter()
-        .filter(|path| path.as_str() != "/provenance")
-        .filter(|path| before.get(*path) != after.get(*path))
-        .map(|path| {
-            let text = before.get(path).or(after.get(path));
-            (path.clone(), text.is_some_and(Option::is_none))
-        })
-        .collect()
+    let changed = before.iter().filter(|(path, text)| after.get(*path) != Some(text));
+    let added = after.iter().filter(|(path, _)| !before.contains_key(*path));
+    let nodes = changed.chain(added).filter(|(path, _)| *path != "/provenance");
+    nodes.map(|(path, text)| (path.clone(), text.is_none())).collect()
 }
 
 /// A path below `/image` as Kafka writes it: nothing is quoted. None for another one.
 fn as_kafka(path: &str) -> Option<String> {
     let rest = path.strip_prefix("/image")?;
+    if !rest.contains('"') && !rest.contains('\\') {
+        return Some(rest.to_owned());
+    }
     let names = split(rest).into_iter().map(|component| match component {
         Component::Exact(name) | Component::Typed(name) => format!("/{name}"),
     });
@@ -109,8 +106,9 @@ pub(crate) fn judge(states: (&State, &State), trees: (&Lines, &Lines), what: &st
     let mut topics = BTreeMap::new();
     for difference in &all {
         let ids = [Some(&difference.id), difference.former.as_ref()].into_iter().flatten();
-        let paths = ids.map(|id| id.path(None)).chain([difference.path()]);
-        for path in paths.filter_map(|path| as_kafka(&path)) {
+        let mut paths: Vec<_> = ids.map(|id| id.path(None)).chain([difference.path()]).collect();
+        paths.dedup();
+        for path in paths.iter().filter_map(|path| as_kafka(path)) {
             if difference.kind() == Kind::Topic {
                 topics.insert(path.clone(), difference.action);
             }
@@ -118,13 +116,10 @@ pub(crate) fn judge(states: (&State, &State), trees: (&Lines, &Lines), what: &st
         }
     }
     for (node, directory) in &nodes {
-        let mut above = node.as_str();
-        let mut topic = false;
-        while let Some((parent, _)) = above.rsplit_once('/') {
-            above = parent;
-            topic |= topics.get(above).is_some_and(|action| covers(*action, above, node));
-        }
-        let found = named.contains_key(node) || topic || (*directory && has_below(&named, node));
+        let mut parents = node.rmatch_indices('/').map(|(at, _)| &node[..at]);
+        let found = named.contains_key(node)
+            || parents.any(|above| topics.get(above).is_some_and(|action| covers(*action, above, node)))
+            || (*directory && has_below(&named, node));
         assert!(found, "{what}: {node} differs, and no difference names it");
     }
     for (path, kind) in &named {

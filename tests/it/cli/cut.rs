@@ -9,16 +9,11 @@ use std::process::{Child, Stdio};
 
 /// Many topics, so that the segment is above what is mapped and the answer above what a pipe holds.
 pub(crate) fn plant(folder: &Path) {
-    let topics = 0..6000u32;
-    let values: Vec<Vec<u8>> = topics
-        .map(|n| {
-            let mut id = [1; 16];
-            id[12..].copy_from_slice(&n.to_be_bytes());
-            let name = format!("{n:04}{}", "x".repeat(200));
-            let topic = record("TopicRecord", 0).set("Name", name.as_str()).set("TopicId", Uuid(id));
-            topic.to_bytes().unwrap()
-        })
-        .collect();
+    let topic = record("TopicRecord", 0).set("Name", "x".repeat(204)).set("TopicId", Uuid([1; 16])).to_bytes().unwrap();
+    // The number goes at the start of the name and the end of the id.
+    let numbered =
+        |n: u32| [&topic[..5], format!("{n:04}").as_bytes(), &topic[9..221], &n.to_be_bytes(), &topic[225..]].concat();
+    let values: Vec<Vec<u8>> = (0..6000).map(numbered).collect();
     segment_of(folder, &values);
 }
 
@@ -68,7 +63,7 @@ fn what_was_read_whole_cannot_be_cut() {
     assert_eq!(ended.status.code(), Some(0), "{told}");
     let all = [first, ended.stdout].concat();
     // Each topic by name and by id, with its name and id, and the three directories above.
-    assert_eq!(all.iter().filter(|&&b| b == b'\n').count(), 2 * 3 * 6000 + 3);
+    assert_eq!(std::str::from_utf8(&all).unwrap().lines().count(), 2 * 3 * 6000 + 3);
 }
 
 /// `records` reads while it prints, so what is cut is met in the middle of a line of it.

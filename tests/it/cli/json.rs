@@ -2,104 +2,120 @@
 
 use super::{arg, kraftlens};
 use crate::support::{project, samples, small_trees, walk};
-use serde_json::{Map, Value};
+use serde_json::Value;
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::fmt::Display;
+use std::sync::Mutex;
 
-/// Holds a value against a schema: the part of JSON Schema that ours use, and an error at any other.
-#[derive(Clone)]
-struct Schema(Arc<Value>);
+/// A compiled schema: the part of JSON Schema that ours use, and a panic at any other.
+struct Schema(Vec<Rule>);
+
+enum Rule {
+    /// A file and a pointer into it, compiled on first use because definitions may be recursive.
+    Ref(String, String, OnceCell<Schema>),
+    Const(Value),
+    Enum(Vec<Value>),
+    Type(Vec<String>),
+    AllOf(Vec<Schema>),
+    AnyOf(Vec<Schema>),
+    Properties(BTreeMap<String, Schema>, Others),
+    Required(Vec<String>),
+    Items(Schema),
+}
+
+/// What holds for properties that are not listed.
+enum Others {
+    Allowed,
+    Forbidden,
+    Fit(Schema),
+}
+
+/// Where a value does not fit, and the keyword that it breaks.
+type Misfit = (String, &'static str);
 
 impl Schema {
-    fn read(name: &str) -> Self {
-        static READ: Mutex<BTreeMap<String, Schema>> = Mutex::new(BTreeMap::new());
+    fn read(file: &str) -> Self {
+        Self::at(file, "")
+    }
+
+    fn at(file: &str, pointer: &str) -> Self {
+        static READ: Mutex<BTreeMap<String, Value>> = Mutex::new(BTreeMap::new());
         let mut read = READ.lock().unwrap();
-        let schema = read.entry(name.to_owned()).or_insert_with(|| {
-            let path = project().join("docs/schema").join(name);
-            Self(Arc::new(serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()))
+        let document = read.entry(file.to_owned()).or_insert_with(|| {
+            let path = project().join("docs/schema").join(file);
+            serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
         });
-        schema.clone()
+        Self::compile(file, document.pointer(pointer).expect(pointer))
     }
 
-    fn definition(&self, pointer: &str) -> &Value {
-        self.0.pointer(pointer).unwrap_or_else(|| panic!("no {pointer}"))
-    }
-
-    fn check(&self, value: &Value) -> Result<(), String> {
-        self.check_at(&self.0, value, "")
-    }
-
-    fn check_at(&self, schema: &Value, value: &Value, at: &str) -> Result<(), String> {
-        let wrong = |what: &str| Err(format!("{at}: {} {what}", type_of(value)));
+    fn compile(file: &str, schema: &Value) -> Self {
+        let compile = |schema: &Value| Self::compile(file, schema);
+        let mut rules = Vec::new();
         for (key, rule) in schema.as_object().unwrap() {
-            match key.as_str() {
-                "$schema" | "$defs" | "title" | "description" => {}
-                "$ref" => match rule.as_str().unwrap().split_once('#').unwrap() {
-                    ("", own) => self.check_at(self.definition(own), value, at)?,
-                    (file, other) => {
-                        let file = Self::read(file);
-                        file.check_at(file.definition(other), value, at)?;
-                    }
-                },
-                "const" if rule != value => return wrong("is another constant"),
-                "enum" if !rule.as_array().unwrap().contains(value) => {
-                    return wrong("is not listed");
+            let list = rule.as_array().map_or(std::slice::from_ref(rule), Vec::as_slice);
+            let names = || list.iter().map(|name| name.as_str().unwrap().to_owned()).collect();
+            rules.push(match key.as_str() {
+                "$schema" | "$defs" | "title" | "description" => continue,
+                "$ref" => {
+                    let (other, pointer) = rule.as_str().unwrap().split_once('#').unwrap();
+                    Rule::Ref(if other.is_empty() { file } else { other }.into(), pointer.into(), OnceCell::new())
                 }
-                "const" | "enum" => {}
-                "type" => {
-                    let types = rule.as_array().cloned().unwrap_or_else(|| vec![rule.clone()]);
-                    if !types.iter().any(|t| t == type_of(value)) {
-                        return wrong(&format!("is no {rule}"));
-                    }
+                "const" => Rule::Const(rule.clone()),
+                "enum" => Rule::Enum(list.to_vec()),
+                "type" => Rule::Type(names()),
+                "allOf" => Rule::AllOf(list.iter().map(compile).collect()),
+                "anyOf" | "oneOf" => Rule::AnyOf(list.iter().map(compile).collect()),
+                "additionalProperties" if schema.get("properties").is_some() => continue,
+                "properties" | "additionalProperties" => {
+                    let listed = schema["properties"].as_object().into_iter().flatten();
+                    let others = match &schema["additionalProperties"] {
+                        Value::Null | Value::Bool(true) => Others::Allowed,
+                        Value::Bool(false) => Others::Forbidden,
+                        others => Others::Fit(compile(others)),
+                    };
+                    Rule::Properties(listed.map(|(name, rule)| (name.clone(), compile(rule))).collect(), others)
                 }
-                "allOf" => {
-                    for one in rule.as_array().unwrap() {
-                        self.check_at(one, value, at)?;
-                    }
-                }
-                "anyOf" | "oneOf" => {
-                    let mut all = rule.as_array().unwrap().iter();
-                    if !all.any(|one| self.check_at(one, value, at).is_ok()) {
-                        return wrong("fits none");
-                    }
-                }
-                "properties" => self.check_properties(rule, value, at)?,
-                "required" => {
-                    for name in rule.as_array().unwrap() {
-                        if value.get(name.as_str().unwrap()).is_none() {
-                            return wrong(&format!("has no {name}"));
-                        }
-                    }
-                }
-                "additionalProperties" if rule == &Value::Bool(true) => {}
-                "additionalProperties" if rule.is_object() => {
-                    for (name, value) in value.as_object().unwrap_or(&Map::new()) {
-                        self.check_at(rule, value, &format!("{at}/{name}"))?;
-                    }
-                }
-                "additionalProperties" => {
-                    let known = schema["properties"].as_object().unwrap();
-                    for name in value.as_object().unwrap_or(&Map::new()).keys() {
-                        if !known.contains_key(name) {
-                            return wrong(&format!("has {name}"));
-                        }
-                    }
-                }
-                "items" => {
-                    for (n, item) in value.as_array().unwrap_or(&Vec::new()).iter().enumerate() {
-                        self.check_at(rule, item, &format!("{at}/{n}"))?;
-                    }
-                }
+                "required" => Rule::Required(names()),
+                "items" => Rule::Items(compile(rule)),
                 other => panic!("the schema uses {other}"),
-            }
+            });
         }
-        Ok(())
+        Self(rules)
     }
 
-    fn check_properties(&self, rules: &Value, value: &Value, at: &str) -> Result<(), String> {
-        for (name, rule) in rules.as_object().unwrap() {
-            if let Some(value) = value.get(name) {
-                self.check_at(rule, value, &format!("{at}/{name}"))?;
+    fn check(&self, value: &Value) -> Result<(), Misfit> {
+        let holds = |fits: bool, keyword| if fits { Ok(()) } else { Err((String::new(), keyword)) };
+        let below = |name: &dyn Display, checked: Result<(), Misfit>| {
+            checked.map_err(|(at, keyword)| (format!("/{name}{at}"), keyword))
+        };
+        for rule in &self.0 {
+            match rule {
+                Rule::Ref(file, pointer, schema) => schema.get_or_init(|| Self::at(file, pointer)).check(value)?,
+                Rule::Const(constant) => holds(constant == value, "const")?,
+                Rule::Enum(values) => holds(values.contains(value), "enum")?,
+                Rule::Type(types) => holds(types.iter().any(|name| name == type_of(value)), "type")?,
+                Rule::AllOf(all) => all.iter().try_for_each(|one| one.check(value))?,
+                Rule::AnyOf(all) => holds(all.iter().any(|one| one.check(value).is_ok()), "anyOf")?,
+                Rule::Properties(listed, others) => {
+                    for (name, value) in value.as_object().into_iter().flatten() {
+                        match (listed.get(name), others) {
+                            (Some(schema), _) | (None, Others::Fit(schema)) => below(name, schema.check(value))?,
+                            (None, Others::Forbidden) => return Err((format!("/{name}"), "additionalProperties")),
+                            (None, Others::Allowed) => {}
+                        }
+                    }
+                }
+                Rule::Required(names) => {
+                    for name in names {
+                        below(name, holds(value.get(name).is_some(), "required"))?;
+                    }
+                }
+                Rule::Items(schema) => {
+                    for (n, item) in value.as_array().into_iter().flatten().enumerate() {
+                        below(&n, schema.check(item))?;
+                    }
+                }
             }
         }
         Ok(())
@@ -298,16 +314,15 @@ fn tables_fit_their_schema() {
             let document: Value = serde_json::from_str(&list(&["--format", "json"])).unwrap();
             assert_eq!(schema.check(&document), Ok(()), "{sample} {kind}");
             // A line is a row of the document, with every field.
-            let names: Vec<&str> = kind.fields().map(|field| field.name).collect();
+            let mut names: Vec<&str> = kind.fields().map(|field| field.name).collect();
+            names.sort_unstable();
             let lines = list(&["--format", "jsonl"]);
             let mut rows = document["rows"].as_array().unwrap().iter();
             for line in lines.lines() {
                 let line: Value = serde_json::from_str(line).unwrap();
                 assert_eq!(Some(&line), rows.next());
                 let mut keys: Vec<&str> = line.as_object().unwrap().keys().map(|k| &**k).collect();
-                let mut names = names.clone();
                 keys.sort_unstable();
-                names.sort_unstable();
                 assert_eq!(keys, names);
             }
             assert_eq!(rows.next(), None);
@@ -366,22 +381,21 @@ fn a_line_is_a_node_of_the_document() {
 #[test]
 fn what_does_not_fit_is_told() {
     let schema = Schema::read("nodes.json");
-    for (answer, wrong) in [
-        (r#"{"version":1,"nodes":[]}"#, "is another constant"),
-        (r#"{"version":2}"#, "has no \"nodes\""),
-        (r#"{"version":2,"nodes":[],"more":0}"#, "has more"),
-        (r#"{"version":2,"nodes":[{"path":1,"kind":"root","directory":true}]}"#, "is no \"string\""),
-        (r#"{"version":2,"nodes":[{"path":"/","kind":"topic"}]}"#, "has no \"directory\""),
+    for (answer, at, keyword) in [
+        (r#"{"version":1,"nodes":[]}"#, "/version", "const"),
+        (r#"{"version":2}"#, "/nodes", "required"),
+        (r#"{"version":2,"nodes":[],"more":0}"#, "/more", "additionalProperties"),
+        (r#"{"version":2,"nodes":[{"path":1,"kind":"root","directory":true}]}"#, "/nodes/0/path", "type"),
+        (r#"{"version":2,"nodes":[{"path":"/","kind":"topic"}]}"#, "/nodes/0/directory", "required"),
     ] {
         let checked = schema.check(&serde_json::from_str(answer).unwrap());
-        assert!(checked.clone().is_err_and(|e| e.contains(wrong)), "{answer}: {checked:?}");
+        assert_eq!(checked, Err((at.to_owned(), keyword)), "{answer}");
     }
 }
 
 #[test]
 fn differences_fit_their_schema() {
     let schema = Schema::read("diff.json");
-    let change = schema.definition("/$defs/Change").clone();
     let sample = |name: &str| samples().join(name);
     let (dynamic, every) = (sample("kafka-4.4.0-dynamic/controller-3001"), sample("every-record"));
     let static_configs = sample("static-configs");
@@ -405,7 +419,6 @@ fn differences_fit_their_schema() {
             let lines: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
             assert_eq!(&lines, changes);
             for line in &lines {
-                assert_eq!(schema.check_at(&change, line, ""), Ok(()));
                 kinds.insert(line["kind"].as_str().unwrap().to_owned());
             }
         }
