@@ -40,12 +40,15 @@ fn told(log: &Arc<Log>, query: Query, met: &mut HashMap<Id, About<'static>>) {
     history.read(log, &()).unwrap();
 }
 
-/// The leaves below a node that represent an object.
-fn leaves(tree: &Tree<'_>, node: &Node, all: &mut Vec<(Id, String)>) {
-    match node.object() {
-        _ if node.is_directory() => tree.children(node).iter().for_each(|child| leaves(tree, &child.node, all)),
-        Some(id) => all.push((id, tree.path(node))),
-        None => {}
+/// The leaves below a directory that represent an object: its id, the directory of the leaf, and its path.
+fn leaves(tree: &Tree<'_>, directory: &Node, all: &mut Vec<(Id, String, String)>) {
+    let parent = tree.path(directory);
+    for child in tree.children(directory).iter() {
+        match child.node.object() {
+            _ if child.node.is_directory() => leaves(tree, &child.node, all),
+            Some(id) => all.push((id, parent.clone(), tree.path(&child.node))),
+            None => {}
+        }
     }
 }
 
@@ -64,15 +67,20 @@ fn paths_lead_back_to_their_objects() {
         let names = TopicNames::of(state.image());
         let mut all = Vec::new();
         leaves(&Tree::new(&state, Secrets::Masked), &Node::Root, &mut all);
-        for (id, path) in all.into_iter().filter(|(id, _)| id.kind().is_compared()) {
+        let mut below: HashMap<_, Vec<_>> = HashMap::new();
+        for (id, parent, path) in all.into_iter().filter(|(id, ..)| id.kind().is_compared()) {
             let Some(at) = Object::of(&state, id.clone()).and_then(|object| object.set_by()) else {
                 continue;
             };
             let kind = id.kind();
             kinds.insert(kind);
             let query: Query = path.parse().unwrap();
-            let of_kind = met.iter().filter(|(id, _)| id.kind() == kind);
-            let found: Vec<&Id> = of_kind.filter(|(_, about)| query.fits(about)).map(|(id, _)| id).collect();
+            // The directory selects among all objects, and the leaf among those.
+            let siblings = below.entry((kind, parent)).or_insert_with_key(|(_, parent)| {
+                let parent = Query::path(parent);
+                met.iter().filter(|(id, about)| id.kind() == kind && parent.fits(about)).collect()
+            });
+            let found: Vec<&Id> = siblings.iter().filter(|(_, about)| query.fits(about)).map(|(id, _)| *id).collect();
             // Several topics may have had the same name.
             let is_it = found == [&id] || (path.contains("/byName/") && found.contains(&&id));
             assert!(is_it, "{directory:?} {path}: {found:?}");

@@ -1,15 +1,14 @@
 //! What must hold for the diagnosis of any directory, and for real clusters at every moment of their restarts.
 
 use crate::cli::{arg, kraftlens};
-use crate::started::{copy_folder, starts};
+use crate::started::copy_folder;
 use crate::support::{project, samples, walk};
 use kraftlens::audit::{Effort, Parameters};
-use kraftlens::diagnosis::{Backup, Diagnosis, Situation, judge_files, look};
+use kraftlens::diagnosis::{Backup, Diagnosis, Situation, look};
 use kraftlens::ids::Offset;
 use kraftlens::image::State;
 use kraftlens::log::{Base, Log, Options, ServerProperties};
 use kraftlens::problem::{Code, Severity, Step};
-use kraftlens::verify::verify;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -44,17 +43,14 @@ fn changed(from: &Path, change: impl Fn(&Path)) -> Diagnosis {
 #[test]
 fn the_diagnosis_agrees_with_kafka_and_with_verify() {
     let mut wrong = Vec::new();
-    for start in starts() {
-        // Several copies are the business of `compare`.
-        let Ok(report) = verify(&start.path, &Options::default(), &mut |_| {}) else { continue };
-        let image = report.state.as_ref().unwrap().image();
-        let diagnosis = diagnose(image.log(), &Parameters::default());
+    for start in crate::starts::VERIFIED.iter() {
+        let diagnosis = &start.diagnosis;
         let is_healthy = diagnosis.problems.is_empty() && diagnosis.caveat.is_none();
         let is_up = start.kafka["start"] == "up";
         if is_healthy && !is_up {
             wrong.push(format!("{}: healthy, but Kafka {}", start.name, start.kafka["start"]));
         }
-        let files = judge_files(&report.problems, image);
+        let files = &start.problems;
         if let Some(problem) = files.iter().find(|problem| is_healthy && problem.severity > Severity::Info) {
             wrong.push(format!("{}: healthy, but verify finds {}", start.name, problem.code));
         }

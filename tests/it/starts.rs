@@ -1,9 +1,14 @@
 //! Log directories on which a real node of 4.4.0 was started: `tests/cases/starts.jsonl` has what came of it, and
 //! `tests/cases/damaged.jsonl` what came of samples that were damaged at random.
 
-use crate::started::starts;
+use crate::started::{Start, starts};
+use kraftlens::audit::{Effort, Parameters};
+use kraftlens::diagnosis::{Diagnosis, judge_files, look};
 use kraftlens::log::{Log, Options, recover};
+use kraftlens::problem::Problem;
+use kraftlens::verify::{Does, Step, verify};
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 const METADATA: &str = "__cluster_metadata-0";
 
@@ -56,20 +61,46 @@ const ELSEWHERE: &[&str] = &[
 /// Lines of `damaged.jsonl` that are judged by role: without a metadata.version only controllers stop.
 const OF_BROKERS: &[&str] = &["damaged.jsonl:124:"];
 
+/// What Kafka did with a directory, and what `verify` and the diagnosis make of it.
+pub(crate) struct Verified {
+    pub(crate) name: String,
+    path: PathBuf,
+    pub(crate) kafka: serde_json::Value,
+    at_start: Vec<Step>,
+    pub(crate) problems: Vec<Problem>,
+    pub(crate) diagnosis: Diagnosis,
+}
+
+/// Shared between tests, because reading all directories takes seconds.
+pub(crate) static VERIFIED: LazyLock<Vec<Verified>> = LazyLock::new(|| {
+    let verified = |start: Start| {
+        // Several copies are the business of `compare`.
+        let report = verify(&start.path, &Options::default(), &mut |_| {}).ok()?;
+        let image = report.state.as_ref().unwrap().image();
+        let diagnosis = Diagnosis::of(&look(image.log(), &Parameters::default(), Effort::First, &()).unwrap());
+        let problems = judge_files(&report.problems, image);
+        Some(Verified {
+            name: start.name,
+            path: start.path,
+            kafka: start.kafka,
+            at_start: report.at_start,
+            problems,
+            diagnosis,
+        })
+    };
+    starts().into_iter().filter_map(verified).collect()
+});
+
 /// Whether a node comes up, as the steps of its next start say.
 #[test]
 fn nodes_come_up_as_predicted() {
-    use kraftlens::verify::{Does, Step, verify};
     let mut wrong = Vec::new();
-    for start in starts() {
-        let Ok(report) = verify(&start.path, &Options::default(), &mut |_| {}) else {
-            continue;
-        };
+    for start in VERIFIED.iter() {
         // Kafka was given an identity where a directory has none.
         let given = |step: &Step| step.place.file.as_ref().is_some_and(|file| file.ends_with("meta.properties"));
         let stops =
             |does: &Does| !matches!(does, Does::CutsLog | Does::SwapsSegment | Does::DropsLog | Does::BeginsLog);
-        let steps = report.at_start.iter().filter(|step| !(start.path.ends_with(METADATA) && given(step)));
+        let steps = start.at_start.iter().filter(|step| !(start.path.ends_with(METADATA) && given(step)));
         let does: Vec<Does> = steps.map(|step| step.does).collect();
         let found = match does.iter().find(|does| stops(does)) {
             None | Some(Does::LoadsPart) => "up",
