@@ -163,7 +163,8 @@ fn two_quorums_are_told_by_who_voted() {
     assert_eq!((fork.left, fork.right), (1, 0));
     assert_eq!(fork.overlap.last_common, Some((Offset(39), Epoch(2))));
     assert_eq!(fork.overlap.difference.unwrap().offset, Offset(40));
-    assert!(fork.reasons[0].contains("leader 2 of epoch 4 was elected by 2 only"), "{:?}", fork.reasons);
+    // The leader, its epoch, and its only vote.
+    assert!(crate::support::has_facts(&fork.reasons[0], &["leader 2", "epoch 4", "2 only"]), "{:?}", fork.reasons);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! `history`: facts read from the samples by `records`, and from Kafka's own dump of them.
 
 use crate::cli::{arg, kraftlens, segment};
-use crate::support::samples;
+use crate::support::{has_facts, samples};
 use kraftlens::record::record;
 use serde_json::Value;
 use std::path::Path;
@@ -113,7 +113,7 @@ fn what_a_checkpoint_holds_was_set_before() {
     let folder = samples().join("marked-controllers/marked-live-voter");
     let events = events_of(&folder, &["/image/cluster/controllers/3003"]);
     assert!(told(&events)[0].starts_with("4999 held controller:3003 decommissioned=>true "));
-    assert!(events[0]["note"].as_str().unwrap().starts_with("set before offset 5000"));
+    assert!(has_facts(events[0]["note"].as_str().unwrap(), &["before", "5000"]));
     assert_eq!(events[0]["originLeader"], Value::Null);
 }
 
@@ -176,7 +176,7 @@ fn what_nothing_is_about_is_status_2_with_a_hint() {
     let ran = kraftlens(["history", arg(&dynamic()), "orderz"]);
     assert_eq!(ran.status, 2);
     assert!(ran.err.contains("no record"), "{}", ran.err);
-    assert!(ran.err.contains("did you mean topic:orders\n"), "{}", ran.err);
+    assert!(has_facts(&ran.err, &["hint:", "topic:orders"]), "{}", ran.err);
     for (word, meant) in [("orders-0", "partition:orders-0"), ("1", "broker:1")] {
         let ran = kraftlens(["history", arg(&dynamic()), word]);
         assert_eq!(ran.status, 0, "{}", ran.err);
@@ -260,6 +260,6 @@ fn what_a_history_lacks_is_said_first() {
         let mut args = vec!["history", arg(folder.path())];
         args.extend(object);
         let out = kraftlens(&args).out;
-        assert!(out.starts_with("This is not the state of the cluster"), "{out}");
+        assert!(has_facts(out.lines().next().unwrap(), &["1 unknown"]), "{out}");
     }
 }

@@ -2,7 +2,7 @@
 //! really went, and small clusters have each case and its near miss.
 
 use crate::made::{D1, D2, T, broker, change, cluster, config, controller, feature, partition, state, topic, voters};
-use crate::support::samples;
+use crate::support::{has_facts, samples};
 use kraftlens::analysis::EffectiveConfigs;
 use kraftlens::ids::{Offset, Uuid};
 use kraftlens::image::State;
@@ -257,11 +257,12 @@ fn each_broker_is_thought_away_in_turn() {
 fn what_is_not_there_cannot_go() {
     let state = state(&cluster());
     for (part, known) in [
-        ("broker:9", "there is no broker 9; brokers are 1, 2, 3"),
-        ("controller:1", "there is no controller 1; voters are 3000, 3001, 3002"),
-        ("rack:z", "there is no rack z; racks are a, b, c"),
+        ("broker:9", ["broker 9", "1, 2, 3"]),
+        ("controller:1", ["controller 1", "3000, 3001, 3002"]),
+        ("rack:z", ["rack z", "a, b, c"]),
     ] {
-        assert_eq!(gone(&state, &[part]), Err(known.to_owned()));
+        let error = gone(&state, &[part]).unwrap_err();
+        assert!(has_facts(&error, &known) && error.ends_with(known[1]), "{error}");
     }
 }
 

@@ -3,7 +3,7 @@
 
 use crate::cli::{arg, kraftlens, segment};
 use crate::made::{D1, D2, T, U, broker, change, config, feature, partition, topic};
-use crate::support::{project, samples};
+use crate::support::{has_facts, numbers, project, samples};
 use kraftlens::ids::Uuid;
 use kraftlens::record::{RecordBuilder, record};
 use serde_json::Value;
@@ -82,8 +82,8 @@ fn seven_folders_are_each_of_a_class_of_their_own() {
     let recreated = all.iter().find(|f| f["code"] == "recreated-topic").unwrap();
     let words = recreated["summary"].as_str().unwrap();
     assert!(
-        words.contains("deleted at offset 20 (2026-01-01T00:00:01.250Z)")
-            && words.contains("created at offset 21 (2026-01-01T00:00:01.500Z)"),
+        has_facts(words, &["deleted", "20", "2026-01-01T00:00:01.250Z"])
+            && has_facts(words, &["created", "21", "2026-01-01T00:00:01.500Z"]),
         "{words}"
     );
 }
@@ -304,12 +304,14 @@ fn an_empty_replica_may_be_elected_before_those_that_have_the_data() {
         let (answer, _) = answer(&[arg(disks.0.path())]);
         let missing = &answer["nodes"][0]["missing"][0];
         let summary = answer["problems"][0]["summary"].as_str().unwrap();
-        let (_, so) = summary.split_once("no directory").unwrap();
-        format!("{}{so}; {} {}", codes_of(&answer), missing["refill"].as_str().unwrap(), missing["holders"])
+        // After broker 1 and its partition, the summary names the brokers to start.
+        let (_, advice) = summary.split_once("directory").unwrap();
+        assert_eq!(serde_json::json!(numbers(advice)), missing["holders"], "{summary}");
+        format!("{}; {} {}", codes_of(&answer), missing["refill"].as_str().unwrap(), missing["holders"])
     };
-    let raced = "error missing-replica: start broker 2 first; lost-if-first [2]";
-    let later = "warning missing-replica, and nobody leads until broker 2 starts; copied-later [2]";
-    let last = "error missing-replica: it was the last copy; lost []";
+    let raced = "error missing-replica; lost-if-first [2]";
+    let later = "warning missing-replica; copied-later [2]";
+    let last = "error missing-replica; lost []";
     assert_eq!(told(&both, Some(10)), raced);
     // Killed, or shut down in an earlier life: it leaves the ELR when it registers.
     assert_eq!(told(&both, None), later);

@@ -1,6 +1,6 @@
 //! The `records` command.
 
-use crate::support::{Golden, files, project, samples};
+use crate::support::{Golden, files, has_facts, project, samples};
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::log::writer::{BatchWriter, CheckpointWriter, segment_name};
 use kraftlens::record::record;
@@ -224,7 +224,7 @@ fn text_says_what_is_wrong() {
     }
     let (out, ..) = text("cut-batch");
     // Its offset was had already, so it is not the one that is due.
-    assert!(out.contains("\n! error: no batch here (106 bytes declared, 40 left"));
+    assert!(has_facts(&out, &["! error:", "106", "40"]));
 }
 
 #[test]

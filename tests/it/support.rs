@@ -84,6 +84,22 @@ pub(crate) fn walk(folder: &Path) -> Vec<PathBuf> {
     found
 }
 
+/// Whether one line has these facts in this order, none as part of a longer word or number.
+pub(crate) fn has_facts(text: &str, facts: &[&str]) -> bool {
+    fn after<'t>(text: &'t str, fact: &str) -> Option<&'t str> {
+        let joins =
+            |left: &str, right: &str| left.ends_with(char::is_alphanumeric) && right.starts_with(char::is_alphanumeric);
+        let mut around = text.match_indices(fact).map(|(at, _)| (&text[..at], &text[at + fact.len()..]));
+        around.find(|(left, right)| !joins(left, fact) && !joins(fact, right)).map(|(_, right)| right)
+    }
+    text.lines().any(|line| facts.iter().try_fold(line, |rest, fact| after(rest, fact)).is_some())
+}
+
+/// The numbers in a text, in order.
+pub(crate) fn numbers(text: &str) -> Vec<u64> {
+    text.split(|c: char| !c.is_ascii_digit()).filter_map(|digits| digits.parse().ok()).collect()
+}
+
 fn golden_files() -> Vec<PathBuf> {
     walk(&goldens())
 }

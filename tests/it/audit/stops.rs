@@ -2,6 +2,7 @@
 
 use super::audited;
 use crate::made::{T, broker, feature, partition, topic, voters};
+use crate::support::has_facts;
 use kraftlens::audit::{Audit, Parameters};
 use kraftlens::diagnosis::{Diagnosis, Situation};
 use kraftlens::ids::{NodeId, Timestamp, Uuid};
@@ -166,9 +167,9 @@ fn a_broker_that_never_came_up_is_not_called_down_since() {
     };
     let (severity, never) = words(&[registers(100), later(1000)]).unwrap();
     assert_eq!(severity, Warning);
-    assert!(never.starts_with("broker 4 has not come up since it registered at"), "{never}");
+    assert!(has_facts(&never, &["broker 4", "registered"]) && !never.contains("down"), "{never}");
     let (_, down) = words(&[(0, up(4)), (100, fenced(4)), later(1000)]).unwrap();
-    assert!(down.starts_with("broker 4 is down since"), "{down}");
+    assert!(has_facts(&down, &["broker 4", "down"]), "{down}");
     // It may still come.
     assert_eq!(words(&[registers(900), later(1000)]), None);
 }

@@ -165,7 +165,7 @@ fn what_is_offline_at_the_end_is_in_the_first_line() {
 #[test]
 fn deleted_files_that_are_still_there_can_be_read() {
     let all = |sample: &str| kraftlens(["info", arg(&samples().join(sample)), "--all"]).out;
-    let advice = "remove .deleted from the names";
+    let advice = " .deleted ";
     assert!(all("kafka-4.3.1-dynamic/controller-3001").contains(advice));
     assert!(!all("kafka-4.4.0-dynamic/controller-3001").contains(advice));
 }

@@ -38,7 +38,8 @@ fn br_01_control_records_are_content() {
     assert_eq!(running.state.checkpoint_tally().records(), 13, "{}", running.says("records"));
     let controls: u64 = running.state.checkpoint_tally().control().map(|c| c.1.records).sum();
     assert_eq!(controls, 4, "{}", running.says("3 control records and the footer"));
-    running.info_says(0, &["Nothing is wrong", "up to offset 273", "4.0-IV3 (25)"]);
+    running.info_finds(&[]);
+    running.info_says(0, &["up to offset 273", "4.0-IV3 (25)"]);
 }
 
 #[test]
@@ -183,7 +184,8 @@ fn br_05_a_folder_is_one_state() {
         assert_eq!(case.field("/files/meta.properties", "nodeId"), 1, "{}", case.says("node"));
         let cluster = case.field("/files/meta.properties", "clusterId");
         assert_eq!(cluster, "XuKV9HAAQNGKQ3zEPwcnPw", "{}", case.says("cluster"));
-        case.info_says(0, &["Nothing is wrong", "up to offset 20, epoch 2", "older than the snapshot that is used"]);
+        case.info_finds(&[]);
+        case.info_says(0, &["up to offset 20, epoch 2", "older than the snapshot that is used"]);
     }
 }
 
@@ -232,7 +234,8 @@ fn br_07_a_log_without_its_first_segments_is_whole() {
     assert_eq!(threads.trim(), "2", "{}", case.says("cluster default"));
     assert_eq!(case.kafka("/image/producerIds/nextProducerId").trim(), "412000", "{}", case.says("producer id"));
     assert_eq!(case.field("/quorum/kraft.version", "level"), 0, "{}", case.says("kraft.version"));
-    case.info_says(0, &["Nothing is wrong", "log offsets 57054787 to", "node 102"]);
+    case.info_finds(&[]);
+    case.info_says(0, &["log offsets 57054787 to", "node 102"]);
 }
 
 #[test]
@@ -247,7 +250,8 @@ fn br_08_which_checkpoint_covers_the_start() {
         "{}",
         a.says("which topic is not known")
     );
-    a.info_says(1, &["tate before offset 100 is unknown", "metadata.version unknown"]);
+    a.info_finds(&["state-before-unknown"]);
+    a.info_says(1, &["before offset 100", "metadata.version unknown"]);
 
     let b = Case::of("BR-08-log-starts-above-zero/b");
     b.finds(Severity::Error, &[(Code::StateBeforeUnknown, 100)]);
@@ -256,7 +260,8 @@ fn br_08_which_checkpoint_covers_the_start() {
     assert_eq!(hole.offsets, Some((Offset(50), Offset(99))), "{}", b.says("which are missing"));
     let kafka = b.found(Severity::Error)[0].kafka.as_deref().unwrap();
     assert!(has_all(kafka, &["ignores", "refuses to start"]), "{}", b.says("what Kafka does"));
-    b.info_says(1, &["ffsets 50 to 99 are missing"]);
+    b.info_finds(&["state-before-unknown"]);
+    b.info_says(1, &[" 50 to 99 "]);
 
     let c = Case::of("BR-08-log-starts-above-zero/c");
     c.is_clean();
@@ -266,12 +271,14 @@ fn br_08_which_checkpoint_covers_the_start() {
         let found = c.field("/image/topics/byName/orders/0", key);
         assert_eq!(found, value, "{}", c.says(key));
     }
-    c.info_says(0, &["Nothing is wrong"]);
+    c.info_finds(&[]);
+    c.info_says(0, &[]);
 
     let d = Case::of("BR-08-log-starts-above-zero/d");
     let ahead = d.only(Code::SnapshotAhead, Severity::Info);
     assert!(ahead.summary.contains("120 to 139"), "{}", d.says("only in the snapshot"));
-    assert!(ahead.kafka.as_deref().unwrap().contains("drops the whole log"), "{}", d.says("Kafka"));
+    assert!(ahead.kafka.as_deref().unwrap().contains(" 140"), "{}", d.says("where Kafka begins again"));
+    assert_eq!(crate::cli::json_of(&["verify", arg(&input(&d.name))])["atStart"][0]["does"], "drops-log");
     let p = d.state.image().provenance();
     assert_eq!((p.offset, p.epoch), (Offset(139), Epoch(2)), "{}", d.says("state as of"));
     d.has_topics(&["late", "newest", "orders"]);

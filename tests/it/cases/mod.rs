@@ -14,7 +14,7 @@ mod state;
 mod transactions;
 mod versions;
 
-use crate::cli::{Ran, arg, kraftlens};
+use crate::cli::{Ran, arg, json_of, kraftlens};
 use crate::support::project;
 use kraftlens::image::State;
 use kraftlens::log::{Log, Options};
@@ -153,6 +153,15 @@ impl Case {
     /// What `info --all` prints, with its exit status.
     fn info(&self) -> Ran {
         kraftlens(["info", "--all", arg(&input(&self.name))])
+    }
+
+    /// That `info` finds exactly these problems in a complete state.
+    #[track_caller]
+    fn info_finds(&self, codes: &[&str]) {
+        let copy = &json_of(&["info", arg(&input(&self.name))])["copies"][0];
+        let found: Vec<_> = copy["problems"].as_array().unwrap().iter().map(|p| p["code"].as_str().unwrap()).collect();
+        assert_eq!(found, codes, "{}", self.name);
+        assert!(copy["incomplete"].is_null(), "{}", self.name);
     }
 
     /// That `info` ends with a status and tells these things.

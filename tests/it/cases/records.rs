@@ -153,7 +153,8 @@ fn br_50_a_quiet_log_is_mostly_no_op() {
     let ran = kraftlens(["records", arg(&folder)]);
     let real = |line: &&str| ["topic audit", "config "].iter().any(|w| line.contains(w));
     assert_eq!(ran.out.lines().filter(real).count(), 3, "{}", case.says("three real records"));
-    case.info_says(0, &["Nothing is wrong", "NoOpRecord"]);
+    case.info_finds(&[]);
+    case.info_says(0, &["NoOpRecord"]);
 }
 
 fn tally(case: &Case, api_key: i16) -> TypeTally {
@@ -177,7 +178,7 @@ fn br_24_batches_beyond_the_limits_are_named() {
     let ran = kraftlens(["info", "--all", arg(folder.path())]);
     assert_eq!(ran.status, 0, "BR-24: a large batch is sound");
     let told = ran.out.split_whitespace().collect::<Vec<_>>().join(" ");
-    let words = ["batch of offsets 0 to 17445 at byte 0", "17,446 records", "10,000"];
+    let words = [" 0 to 17445 ", "byte 0", "17,446 records", "10,000"];
     assert!(has_all(&told, &words), "BR-24: it is named: {}", ran.out);
     let ran = kraftlens(["info", arg(folder.path()), "--format", "json"]);
     let json: serde_json::Value = serde_json::from_str(&ran.out).unwrap();

@@ -66,7 +66,8 @@ fn br_39_reserved_directory_ids() {
     assert_eq!(p["replicas"], json!([1, 2, 3, 4]), "{}", a.says("replicas"));
     assert_eq!(p["directories"], json!([migrating, migrating, migrating, migrating]), "{}", a.says("all MIGRATING"));
     assert_eq!(p["addingReplicas"], json!([3, 4]), "{}", a.says("adding"));
-    a.info_says(0, &["Nothing is wrong", "1 being reassigned"]);
+    a.info_finds(&[]);
+    a.info_says(0, &["1 being reassigned"]);
 
     let b = Case::of("BR-39-reserved-directory-ids/b-level-19");
     b.is_clean();
@@ -136,7 +137,8 @@ fn br_42_partitions_without_a_leader() {
         let fenced = case.field(&format!("/image/cluster/brokers/{id}"), "fenced");
         assert_eq!(fenced, [1, 2, 4].contains(&id), "{}", case.says(&format!("broker {id}")));
     }
-    case.info_says(0, &["Brokers 1, 2 and 4 are down", "3 offline", "1, 2 and 4: fenced"]);
+    case.info_finds(&["broker-down", "offline-partition", "recovering-partition"]);
+    case.info_says(0, &["Brokers 1, 2 and 4", "3 offline", "1, 2 and 4: fenced"]);
 }
 
 #[test]
@@ -222,5 +224,6 @@ fn br_47_a_cluster_with_almost_nothing() {
     for path in paths {
         assert_eq!(case.tree().find(path).len(), 1, "{}", case.says(&format!("{path} opens")));
     }
-    case.info_says(0, &["Nothing is wrong", "topics none"]);
+    case.info_finds(&[]);
+    case.info_says(0, &["topics none"]);
 }

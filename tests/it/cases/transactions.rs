@@ -13,7 +13,8 @@ fn br_23_an_ended_transaction_applies() {
     case.is_clean();
     case.has_topics(&["audit", "before", "orders", "payments"]);
     case.has("/transactions", &["0", "1"], "the first transaction of every log, and this one");
-    case.info_says(0, &["Nothing is wrong", "2 committed"]);
+    case.info_finds(&[]);
+    case.info_says(0, &["2 committed"]);
 }
 
 #[test]
@@ -27,7 +28,8 @@ fn br_23_an_aborted_transaction_never_applies_and_is_listed() {
     }
     assert_eq!(aborted["records"], 3, "{}", case.says("records"));
     assert_eq!(aborted["originOffset"], 7, "{}", case.says("where it begins"));
-    case.info_says(0, &["Nothing is wrong", "1 aborted"]);
+    case.info_finds(&[]);
+    case.info_says(0, &["1 aborted"]);
 }
 
 #[test]

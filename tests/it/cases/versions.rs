@@ -37,8 +37,7 @@ fn level_is_20_since_1609(case: &Case) {
 
 #[test]
 fn br_29_the_state_is_that_of_the_checkpoint() {
-    let lost = "lacks controllers 1, 2 and 3";
-    for (part, level, words) in [("level-16", 16, lost), ("level-14", 14, "Nothing is wrong")] {
+    for (part, level, codes) in [("level-16", 16, &["snapshot-differs"][..]), ("level-14", 14, &[])] {
         let case = Case::of(&format!("BR-29-checkpoint-lost-controllers/{part}"));
         case.finds(Severity::Error, &[]);
         case.finds(Severity::Warning, &[]);
@@ -48,6 +47,7 @@ fn br_29_the_state_is_that_of_the_checkpoint() {
         assert_eq!(case.field("/image/cluster/brokers/11", "epoch"), 4, "{}", case.says("its epoch"));
         case.has_topics(&["orders"]);
         assert_eq!(case.state.image().provenance().offset.0, 89, "{}", case.says("as of"));
-        case.info_says(0, &[words, "up to offset 89"]);
+        case.info_finds(codes);
+        case.info_says(0, if codes.is_empty() { &["offset 89"] } else { &["offset 89", "controllers 1, 2 and 3"] });
     }
 }

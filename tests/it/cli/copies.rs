@@ -190,7 +190,7 @@ fn a_voter_on_a_new_disk_is_removed_and_added() {
     assert_eq!(cluster["election"]["here"], serde_json::json!([1, 2]));
     let command = format!("remove-controller --controller-id 3 --controller-directory-id {}", DISKS[2]);
     assert!(steps.contains(&command) && steps.contains("add-controller"), "{steps}");
-    assert_eq!(cluster["steps"][0]["when"], "the others have a leader");
+    assert_eq!(cluster["steps"][0]["when"], kraftlens::problem::Step::LED);
 }
 
 /// Controller 3003 of 4.4.0 was removed while it was stopped.

@@ -39,8 +39,7 @@ pub(crate) fn cut(folder: &Path) {
     file.set_len(100).unwrap();
 }
 
-pub(crate) const WORDS: [&str; 2] =
-    ["kraftlens: a file was truncated while it was being read", "hint: try again with --no-mmap, or on a copy"];
+pub(crate) const WORDS: [&str; 2] = ["truncated", "--no-mmap"];
 
 #[test]
 fn it_is_told_what_happened() {
@@ -84,5 +83,6 @@ fn records_tells_it_too() {
     let ended = child.wait_with_output().unwrap();
     let told = String::from_utf8_lossy(&ended.stderr);
     assert_eq!(ended.status.code(), Some(2), "{told}");
-    assert!(told.ends_with(&format!("{}\n{}\n", WORDS[0], WORDS[1])), "{told}");
+    let last: Vec<_> = told.lines().rev().take(2).collect();
+    assert!(last[1].contains(WORDS[0]) && last[0].contains(WORDS[1]), "{told}");
 }

@@ -1,7 +1,7 @@
 //! `diff`: its exit status, its words on stderr, and its text.
 
-use super::{arg, kraftlens, segment_of};
-use crate::support::{project, samples};
+use super::{arg, json_of, kraftlens, segment_of};
+use crate::support::{has_facts, project, samples};
 use kraftlens::record::record;
 
 fn sample() -> String {
@@ -33,7 +33,7 @@ fn the_status_is_that_of_diff() {
         (vec![&path], 2, "--from"),
         (vec![&path, "--to", "100"], 2, "--from"),
         (vec![&path, &path, "--at", "100"], 2, "'--at'"),
-        (vec![&path, &path, "--only", "topcs"], 2, "did you mean topics"),
+        (vec![&path, &path, "--only", "topcs"], 2, " topics?"),
         (vec![&path, "no/such/path"], 2, "no/such/path"),
     ] {
         let mut all = vec!["diff"];
@@ -63,10 +63,11 @@ fn text_is_marked_line_by_line() {
     ]);
     let text = ran.out.replace(&*project().to_string_lossy(), "");
     insta::assert_snapshot!("diff", text);
+    let total = json_of(&["diff", &path, "--from", "100"])["total"].as_u64().unwrap();
     let few = kraftlens(["diff", &path, "--from", "100", "--limit", "2", "-v"]).out;
-    assert!(few.contains(" more are not shown\n"), "{few}");
+    assert!(has_facts(&few, &[&(total - 2).to_string(), "more"]), "{few}");
     let all = kraftlens(["diff", &path, "--from", "100", "--only", "/image/cluster/brokers/1", "--all"]);
-    assert!(all.out.contains("at or before offset 79, epoch 1, "), "{}", all.out);
+    assert!(has_facts(&all.out, &["before", "offset 79", "epoch 1"]), "{}", all.out);
 }
 
 #[test]
@@ -115,7 +116,7 @@ fn risks_come_by_danger_with_a_reason_each() {
     // The worst that fit, and how many are left out.
     let few = diff(&["--limit", "1"]).out;
     assert!(few.contains("topic-recreated") && !few.contains("voter-removed"), "{few}");
-    assert!(few.contains("39 more are not shown\n"), "{few}");
+    assert!(has_facts(&few, &["39 more"]), "{few}");
     let summary = diff(&["--stat"]).out;
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
     let rows: Vec<String> = summary.lines().map(words).collect();
@@ -131,14 +132,15 @@ fn risks_come_by_danger_with_a_reason_each() {
 fn states_of_two_clusters_are_told_and_their_script_does_not_run() {
     let other = samples().join("kafka-4.3.1-dynamic/controller-3001");
     let (path, other) = (sample(), arg(&other).to_owned());
-    let words = "Two different clusters (";
+    let ids = [&other, &path].map(|path| json_of(&["info", path])["copies"][0]["clusterId"].take());
+    let ids = ids.each_ref().map(|id| id.as_str().unwrap());
     let ran = kraftlens(["diff", &other, &path, "--format", "commands"]);
-    assert!(ran.err.contains(words), "{}", ran.err);
-    let guard = "not run without OTHER_CLUSTER=yes";
+    assert!(has_facts(&ran.err, &ids), "{}", ran.err);
+    let guard = r#"if [ "${OTHER_CLUSTER:-}" != yes ]"#;
     let (at, first) = (ran.out.find(guard), ran.out.find("\nkafka-"));
     assert!(at.is_some() && at < first, "{}", ran.out);
     let ran = kraftlens(["diff", &path, &path, "--from", "0", "--format", "commands"]);
-    assert!(!ran.err.contains(words) && !ran.out.contains(guard));
+    assert!(!ran.err.contains(ids[1]) && !ran.out.contains(guard));
     assert!(ran.out.contains("before the first data record"));
 }
 

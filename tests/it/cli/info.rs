@@ -1,7 +1,7 @@
 //! The short answer of `info`.
 
-use super::{arg, kraftlens};
-use crate::support::{project, samples};
+use super::{arg, json_of, kraftlens};
+use crate::support::{numbers, project, samples};
 use std::path::PathBuf;
 
 #[test]
@@ -65,8 +65,11 @@ fn copies_stand_with_those_of_their_cluster() {
 fn several_copies_are_not_well_because_each_of_them_is() {
     let path = project().join("tests/cases/NB-12-an-empty-disk-beside-a-lagging-one");
     let ran = kraftlens(["info", arg(&path)]);
-    assert!(!ran.out.contains("Nothing is wrong"), "{}", ran.out);
-    assert!(ran.out.starts_with("Start node 1 first"), "{}", ran.out);
+    let cluster = &json_of(&["info", arg(&path)])["comparison"]["clusters"][0];
+    assert_eq!(cluster["severity"], "error");
+    let headline = cluster["headline"].as_str().unwrap();
+    assert_eq!(numbers(headline), [1, 640, 899]);
+    assert!(ran.out.starts_with(headline), "{}", ran.out);
 }
 
 /// NB-12 with the new disk as Kafka 4.x formats it, as Kafka 3.2 does, and with that of a broker, which has no vote.

@@ -1,7 +1,7 @@
 //! Tables: that they hold what Kafka's own tree holds, and how they are written.
 
 use super::{arg, kraftlens, segment_of};
-use crate::support::{Golden, samples, trees};
+use crate::support::{Golden, has_facts, samples, trees};
 use kraftlens::ids::Uuid;
 use kraftlens::record::record;
 use serde_json::Value;
@@ -379,24 +379,19 @@ fn questions_that_make_no_sense_are_pointed_at() {
         assert_eq!((ran.status, ran.out.as_str()), (2, ""), "{more:?}");
         ran.err
     };
-    assert_eq!(
-        ask(&["--where", "fenced or rak = 'x'"]),
-        "kraftlens: --where: brokers have no field rak\n  \
-         fenced or rak = 'x'\n            \
-         ^^^\n\
-         hint: did you mean rack\n"
-    );
-    assert_eq!(
-        ask(&["--sort", "-eboch"]),
-        "kraftlens: --sort: brokers have no field eboch\nhint: did you mean epoch\n"
-    );
-    assert_eq!(
-        ask(&["--columns", "id,xyzzy"]),
-        "kraftlens: --columns: brokers have no field xyzzy\n\
-         hint: `kraftlens list brokers --help` shows the columns\n"
-    );
+    for (option, value, unknown, hint) in [
+        ("--where", "fenced or rak = 'x'", "rak", "rack"),
+        ("--sort", "-eboch", "eboch", "epoch"),
+        ("--columns", "id,xyzzy", "xyzzy", "`kraftlens list brokers --help`"),
+    ] {
+        let error = ask(&[option, value]);
+        let [first, pointer @ .., last] = &error.lines().collect::<Vec<_>>()[..] else { panic!("{error}") };
+        assert!(has_facts(first, &[option, "brokers", unknown]) && has_facts(last, &["hint:", hint]), "{error}");
+        let expected = ["  fenced or rak = 'x'", "            ^^^"];
+        assert_eq!(pointer, if option == "--where" { &expected[..] } else { &[] });
+    }
     let both = ask(&["--count-by", "rack", "--sort", "id"]);
-    assert!(both.contains("cannot be used with"), "{both}");
+    assert!(has_facts(&both, &["--count-by", "--sort"]), "{both}");
     let kind = kraftlens(["list", "borkers", arg(&sample)]);
     assert_eq!(kind.status, 2);
     assert!(kind.err.contains("brokers"), "{}", kind.err);

@@ -54,6 +54,19 @@ pub(super) fn kraftlens(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Ra
     }
 }
 
+/// The JSON answer of a command.
+pub(super) fn json_of(args: &[&str]) -> serde_json::Value {
+    let ran = kraftlens([args, &["--format", "json"]].concat());
+    serde_json::from_str(&ran.out).unwrap_or_else(|error| panic!("{args:?}: {error}: {}", ran.err))
+}
+
+/// Whether a text shows a string of a JSON answer, however it is wrapped or capitalized.
+pub(super) fn shows(text: &str, field: &serde_json::Value) -> bool {
+    let plain = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
+    let field = plain(field.as_str().unwrap());
+    !field.is_empty() && plain(text).contains(&field)
+}
+
 /// A path as an argument.
 pub(super) fn arg(path: &Path) -> &str {
     path.to_str().unwrap()

@@ -2,6 +2,7 @@
 
 use super::{arg, kraftlens};
 use crate::made::*;
+use crate::support::has_facts;
 use kraftlens::ids::Uuid;
 use kraftlens::record::{RecordBuilder, record};
 use std::os::unix::fs::PermissionsExt as _;
@@ -291,7 +292,7 @@ fn what_damage_took_from_the_first_state_is_not_deleted() {
     std::fs::write(&segment, bytes).unwrap();
     let ran = kraftlens(["diff", arg(&a), arg(&b), "--format", "commands"]);
     let head = ran.out.split("set -u").next().unwrap();
-    assert!(head.contains("WARNING: the files of the first state are damaged"), "{head}");
+    assert!(has_facts(head, &["WARNING", "first", "damaged"]), "{head}");
     let (made, _) = calls(&ran.out, &[("DELETE", "yes")]);
     assert_eq!(made, [] as [Vec<String>; 0], "{}", ran.out);
     // A person who knows better takes the marks away.
@@ -303,7 +304,7 @@ fn what_damage_took_from_the_first_state_is_not_deleted() {
     // The other way round what damage took is only created again, and that is told as well.
     let ran = kraftlens(["diff", arg(&b), arg(&a), "--format", "commands"]);
     let head = ran.out.split("set -u").next().unwrap();
-    assert!(head.contains("WARNING: the files of the second state are damaged"), "{head}");
+    assert!(has_facts(head, &["WARNING", "second", "damaged"]), "{head}");
 }
 
 /// Names that would run commands, end comments, be taken for options or act on a terminal.

@@ -1,13 +1,13 @@
 //! Directories with which a node does not come up, or not with all of its state. What Kafka does with each was
 //! seen with the classes of 4.4.0: `KafkaRaftLog.createLog`, `RecordsSnapshotReader`, `FileQuorumStateStore`.
 
-use super::{arg, kraftlens};
-use crate::support::project;
+use super::{arg, json_of, kraftlens, shows};
+use crate::support::{has_facts, project};
 
 fn told(command: &str, case: &str) -> (i32, String) {
-    let path = project().join("tests/cases/starts").join(case);
+    let path = format!("tests/cases/starts/{case}");
     let all: &[&str] = if command == "info" { &["--all"] } else { &[] };
-    let ran = kraftlens([&[command, arg(&path)], all].concat());
+    let ran = kraftlens([&[command, &path], all].concat());
     let words = format!("{} {}", ran.out, ran.err);
     let words: Vec<_> = words.split_whitespace().collect();
     (ran.status, words.join(" "))
@@ -15,37 +15,54 @@ fn told(command: &str, case: &str) -> (i32, String) {
 
 #[test]
 fn what_hinders_a_start_is_told_by_verify_and_first_by_info() {
-    for (case, words, cure) in [
+    let snapshot = "00000000000000000020-0000000001.checkpoint";
+    for (case, code, file, does, cure) in [
         // NoSuchElementException: there is no lastContainedLogTimestamp.
-        (
-            "checkpoint-empty",
-            "Kafka stops while it loads 00000000000000000020-0000000001.checkpoint",
-            "move it out of the directory",
-        ),
+        ("checkpoint-empty", "no-footer", snapshot, "stops-loading", &["move"][..]),
         // Opened: start 20, end 40, latest 20-1, and 5 records of the snapshot.
-        (
-            "checkpoint-without-footer",
-            "Kafka silently loads what is there of 00000000000000000020-0000000001.checkpoint",
-            "",
-        ),
+        ("checkpoint-without-footer", "no-footer", snapshot, "loads-part", &["__cluster_metadata-0"]),
         // The same, and 3 of the 5 records.
-        ("checkpoint-cut", "Kafka silently loads what is there of 00000000000000000020-0000000001.checkpoint", ""),
+        ("checkpoint-cut", "no-footer", snapshot, "loads-part", &["__cluster_metadata-0"]),
         // IllegalArgumentException: Split operation is only permitted for segments with overflow.
-        ("segment-named-too-high", "he segment is named 10 but begins at offset 8", "to 00000000000000000008.log"),
-        ("checkpoint-of-later-epoch", "Kafka deletes the whole log", "move it away"),
-        ("quorum-state-empty", "uorum-state cannot be parsed: it is empty (0 bytes)", "move quorum-state away"),
-        ("epochs-short", "leader-epoch-checkpoint cannot be parsed", "elete leader-epoch-checkpoint"),
-        ("topic-id-empty", "partition.metadata cannot be parsed: it is empty (0 bytes)", "elete partition.metadata"),
+        (
+            "segment-named-too-high",
+            "name-mismatch",
+            "00000000000000000010.log",
+            "refuses",
+            &["00000000000000000008.log"],
+        ),
+        ("checkpoint-of-later-epoch", "snapshot-ahead", "12-0000000002.checkpoint", "drops-log", &["--at 23", "move"]),
+        ("quorum-state-empty", "bad-side-file", "quorum-state", "refuses", &["move", "quorum-state"]),
+        ("epochs-short", "bad-side-file", "leader-epoch-checkpoint", "refuses", &["delete", "leader-epoch-checkpoint"]),
+        ("topic-id-empty", "bad-side-file", "partition.metadata", "refuses", &["delete", "partition.metadata"]),
         // Error: node ID not found.
-        ("identity-empty", "meta.properties cannot be parsed: it is empty (0 bytes)", "ecreate meta.properties"),
+        ("identity-empty", "bad-side-file", "meta.properties", "refuses", &["meta.properties", "node.id"]),
     ] {
-        for command in ["verify", "info"] {
+        let path = format!("tests/cases/starts/{case}");
+        let (verify, info) = (json_of(&["verify", &path]), json_of(&["info", &path]));
+        let [start] = &verify["atStart"].as_array().unwrap()[..] else { panic!("{verify}") };
+        assert_eq!(start["does"], does, "{case}");
+        let first = &info["copies"][0]["problems"][0];
+        assert!(shows(info["copies"][0]["headline"].as_str().unwrap(), &first["summary"]), "{info}");
+        assert!(shows(start["what"].as_str().unwrap(), &first["kafka"]), "{start} {first}");
+        let verified = verify["problems"].as_array().unwrap().iter().find(|problem| problem["code"] == code);
+        for (command, problem) in [("info", first), ("verify", verified.expect(case))] {
+            assert_eq!(problem["code"], code, "{case}");
+            assert!(problem["file"].as_str().unwrap().ends_with(file), "{problem}");
+            let (summary, step) = (&problem["summary"], &problem["steps"][0]["what"]);
+            assert!(has_facts(step.as_str().unwrap(), cure), "{problem}");
+            // Only a node without any other way to its state gives up the directory.
+            assert_eq!(problem["steps"][0]["when"].is_string(), does == "loads-part", "{problem}");
+            if code == "bad-side-file" {
+                assert_eq!(
+                    has_facts(summary.as_str().unwrap(), &[file, "0 bytes"]),
+                    case.ends_with("empty"),
+                    "{problem}"
+                );
+            }
             let (_, all) = told(command, case);
-            assert!(all.contains(words), "{command} {case}: {words}\n{all}");
-            assert!(all.contains(cure), "{command} {case}: {cure}\n{all}");
+            assert!([summary, step, &problem["kafka"]].iter().all(|field| shows(&all, field)), "{problem}\n{all}");
         }
-        let (_, all) = told("info", case);
-        assert!(!all.contains("Nothing is wrong"), "{case}\n{all}");
     }
 }
 
@@ -54,21 +71,24 @@ fn what_is_there_of_the_only_checkpoint_is_shown() {
     for case in ["checkpoint-without-footer", "checkpoint-cut"] {
         let (status, all) = told("info", case);
         assert_eq!(status, 1, "{all}");
-        assert!(all.contains("objects may be missing"), "{all}");
+        let path = format!("tests/cases/starts/{case}");
+        let note = &json_of(&["info", &path])["copies"][0]["reading"]["note"];
+        assert!(has_facts(note.as_str().unwrap(), &["00000000000000000020-0000000001.checkpoint", "20"]), "{note}");
+        assert!(shows(&all, note), "{all}");
         assert!(all.contains("metadata.version 4.0-IV3"), "{all}");
-        let (_, all) = told("verify", case);
-        assert!(!all.contains("refuses to start"), "{all}");
+        let verify = json_of(&["verify", &path]);
+        assert!(verify["atStart"].as_array().unwrap().iter().all(|step| step["does"] == "loads-part"), "{verify}");
     }
 }
 
 #[test]
 fn a_log_that_a_checkpoint_replaces_can_be_looked_at() {
     let path = project().join("tests/cases/starts/checkpoint-of-later-epoch");
-    let ran = kraftlens(["info", "--all", arg(&path), "--at", "23"]);
-    assert!(ran.out.contains("up to offset 23, epoch 1"), "{}", ran.out);
-    let words: Vec<_> = ran.out.split_whitespace().collect();
-    let told = words.join(" ").contains("Kafka deletes the whole log");
-    assert!(told && !ran.out.contains("Nothing is wrong"), "{}", ran.out);
+    let copy = &json_of(&["info", arg(&path), "--at", "23"])["copies"][0];
+    assert!(copy["offset"] == 23 && copy["epoch"] == 1, "{copy}");
+    let first = &copy["problems"][0];
+    assert!(first["code"] == "snapshot-ahead" && first["lostFrom"] == 12 && first["lostTo"] == 23, "{first}");
+    assert!(shows(copy["headline"].as_str().unwrap(), &first["kafka"]), "{copy}");
 }
 
 #[test]
@@ -105,11 +125,11 @@ fn nodes_without_a_log_are_told_with_those_that_have_one() {
         std::os::unix::fs::symlink(starts.join(case), folder.path().join(name)).unwrap();
     }
     let ran = kraftlens(["info", "--all", arg(folder.path())]);
-    for (node, what) in
-        [("node-2", "Formatted, but never started"), ("node-3/__cluster_metadata-0", "The metadata log is gone")]
-    {
+    for (node, situation) in [("node-2", "never-started"), ("node-3/__cluster_metadata-0", "log-gone")] {
         let (_, rest) = ran.out.split_once(&format!("{}\n", folder.path().join(node).display())).expect(node);
-        assert!(rest.starts_with(what), "{}", ran.out);
+        let copy = &json_of(&["info", arg(&folder.path().join(node))])["copies"][0];
+        assert_eq!(copy["situation"], situation);
+        assert!(shows(rest.lines().next().unwrap(), &copy["headline"]), "{}", ran.out);
     }
     assert!(!ran.out.contains("1970"), "{}", ran.out);
 }
@@ -119,12 +139,14 @@ fn nodes_without_a_log_are_told_with_those_that_have_one() {
 fn no_node_is_said_to_have_lost_a_log_that_was_not_looked_for() {
     let samples = project().join("sample-snapshots");
     for path in [samples.join("kafka-4.4.0-dynamic"), samples] {
-        let ran = kraftlens(["info", "--all", arg(&path)]);
-        for wrong in ["another node, in", "lost its log", "never started"] {
-            assert!(!ran.out.contains(wrong), "{}: {wrong}", path.display());
+        let info = json_of(&["info", arg(&path)]);
+        let copies = info["copies"].as_array().unwrap();
+        for copy in copies {
+            let situation = copy["situation"].as_str().unwrap();
+            assert!(!["log-gone", "never-started"].contains(&situation), "{}", copy["path"]);
         }
         let broker = "broker-1/d1/__cluster_metadata-0";
-        assert!(ran.out.contains(broker), "{}", path.display());
+        assert!(copies.iter().any(|copy| copy["path"].as_str().unwrap().ends_with(broker)), "{}", path.display());
     }
 }
 
@@ -142,9 +164,9 @@ fn a_renamed_checkpoint_is_told_by_what_it_costs() {
         std::fs::copy(&path, copy.join(name)).unwrap();
     }
     let ran = kraftlens(["info", "--all", arg(folder.path())]);
-    let words: Vec<_> = ran.out.split_whitespace().collect();
-    let words = words.join(" ");
-    assert!(words.contains("Kafka deletes the whole log"), "{words}");
+    let start = &json_of(&["verify", arg(folder.path())])["atStart"][0];
+    assert_eq!(start["does"], "drops-log");
+    assert!(shows(&ran.out, &start["what"]), "{}", ran.out);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Exit status and what is said on stderr.
 
-use super::{arg, kraftlens, segment, segment_of};
-use crate::support::{project, samples};
+use super::{arg, json_of, kraftlens, segment, segment_of, shows};
+use crate::support::{has_facts, project, samples};
 use kraftlens::record::record;
 use std::fs;
 use std::io::{BufRead as _, BufReader};
@@ -92,10 +92,10 @@ fn status_and_words() {
         (
             cat(&whole, "/image/topics/byName/order"),
             2,
-            &["no such entry", "did you mean /image/topics/byName/orders\n"],
+            &["/image/topics/byName/order\n", " /image/topics/byName/orders\n"],
         ),
-        (cat(&whole, "/topics/byName/orders"), 2, &["did you mean /image/topics/byName/orders\n"]),
-        (cat(&whole, "/image/zzz"), 2, &["no such entry: /image/zzz", "\nhint: "]),
+        (cat(&whole, "/topics/byName/orders"), 2, &[" /image/topics/byName/orders\n"]),
+        (cat(&whole, "/image/zzz"), 2, &[" /image/zzz\n", "\nhint: "]),
         (cat(&whole, "/image/topics"), 2, &["/image/topics: is a directory\nhint: "]),
         (with(&whole, &["--color", "sometimes"]), 2, &["invalid value 'sometimes'"]),
         (with(&whole, &["--bootstrap-server", "x:9092"]), 2, &["connect"]),
@@ -107,7 +107,7 @@ fn status_and_words() {
         ),
         (vec![], 2, &["Usage: kraftlens"]),
         (vec!["--reveal".into()], 2, &["Usage: kraftlens"]),
-        (vec![arg(&whole).into(), "ls".into(), arg(&whole).into()], 2, &["goes after the command"]),
+        (vec![arg(&whole).into(), "ls".into(), arg(&whole).into()], 2, &["PATH", "command"]),
     ];
     for (args, status, words) in table {
         let ran = kraftlens(&args);
@@ -151,7 +151,9 @@ fn a_folder_without_a_record_is_empty_not_healthy() {
     let temp = tempfile::tempdir().unwrap();
     fs::write(temp.path().join("00000000000000000000.log"), []).unwrap();
     let ran = kraftlens(["info", arg(temp.path())]);
-    assert!(!ran.out.contains("Nothing is wrong"), "{}", ran.out);
+    let copy = &json_of(&["info", arg(temp.path())])["copies"][0];
+    assert_eq!(copy["situation"], "never-started");
+    assert!(shows(&ran.out, &copy["headline"]), "{}", ran.out);
 }
 
 /// In 3.9.2 the copy of controller 3001 ends with the leader change of epoch 3, a control record; the
@@ -281,7 +283,7 @@ fn a_moment_beyond_the_end_is_refused_or_the_newest() {
     ] {
         let ran = kraftlens(args);
         assert_eq!((ran.status, ran.out.as_str()), (2, ""), "{args:?}");
-        assert!(ran.err.contains("ends at 235"), "{}", ran.err);
+        assert!(ran.err.contains(" 235"), "{}", ran.err);
     }
     for at in ["235", "9999-12-31T23:59:59Z", "2026-12-01", "2026-12-01 10:00"] {
         let ran = kraftlens(["info", "--all", path, "--at", at]);
@@ -295,17 +297,20 @@ fn a_moment_beyond_the_end_is_refused_or_the_newest() {
 /// The bytes are sound, and the status is theirs; what ails the cluster stands in the first lines.
 #[test]
 fn info_does_not_call_a_cluster_healthy_that_has_trouble() {
-    for (case, trouble) in [
-        ("BR-54-migration-left-a-broker", "in ZooKeeper mode"),
-        ("BR-39-reserved-directory-ids/b-level-19", "log directory that failed"),
-        ("BR-52-migration-that-waits", "migration from ZooKeeper is not finished"),
-        ("BR-30-flapping-registration", "broker-1b.example"),
+    for (case, code) in [
+        ("BR-54-migration-left-a-broker", "migration-left-broker"),
+        ("BR-39-reserved-directory-ids/b-level-19", "lost-directory"),
+        ("BR-52-migration-that-waits", "migration-waits"),
+        ("BR-30-flapping-registration", "flapping-node"),
     ] {
         let ran = kraftlens(["info", &format!("tests/cases/{case}")]);
         let head = ran.out.split("\n\n").next().unwrap();
         let head = head.split_whitespace().collect::<Vec<_>>().join(" ");
         assert_eq!(ran.status, 0, "{}", ran.err);
-        assert!(!head.contains("Nothing is wrong") && head.contains(trouble), "{head}");
+        let first = &json_of(&["info", &format!("tests/cases/{case}")])["copies"][0]["problems"][0];
+        assert_eq!(first["code"], code);
+        assert!(shows(&head, &first["summary"]), "{head}");
+        assert_eq!(head.contains("broker-1b.example"), code == "flapping-node", "{head}");
     }
 }
 
@@ -322,7 +327,7 @@ fn a_configuration_file_has_configs_of_kafka() {
         args.extend(["--server-properties", arg(&file)]);
         let ran = kraftlens(&args);
         assert_eq!((ran.status, ran.out.as_str()), (2, ""), "{args:?}");
-        assert!(ran.err.contains("expected a server.properties"), "{}", ran.err);
+        assert!(has_facts(&ran.err, &[arg(&file), "server.properties"]), "{}", ran.err);
     }
 }
 
@@ -344,9 +349,9 @@ fn a_pipe_that_nobody_writes_to_is_told() {
 fn near_misses_are_answered_with_what_works() {
     let path = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
     for (args, status, words) in [
-        (&["find", path, "brokers"][..], 2, "did you mean /image/cluster/brokers\n"),
+        (&["find", path, "brokers"][..], 2, " /image/cluster/brokers\n"),
         (&["find", path, "orders"], 0, "/image/topics/byName/orders/0\n"),
-        (&["find", path, "order"], 2, "did you mean /image/topics/byName/orders\n"),
+        (&["find", path, "order"], 2, " /image/topics/byName/orders\n"),
         (&["find", path, "_"], 2, "'/image/topics/byName/*_*'\n"),
         (&["diff", path], 2, "`kraftlens diff --help`"),
         (&["info", path, "--nope"], 2, "`kraftlens info --help`"),

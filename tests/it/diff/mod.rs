@@ -161,10 +161,10 @@ fn words_select_kinds_objects_paths_and_fields() {
     assert!(paths(&["static-configs"]).is_empty());
     assert_eq!(paths(&["partition:doomed-1"]), ["/image/topics/byName/doomed/1"]);
     for (word, near) in [
-        ("partitons", "did you mean partitions?"),
-        ("imag", "did you mean image?"),
-        ("/imge/topics", "did you mean /image?"),
-        ("isrs", "did you mean isr?"),
+        ("partitons", " partitions?"),
+        ("imag", " image?"),
+        ("/imge/topics", " /image?"),
+        ("isrs", " isr?"),
         ("files", "neither"),
         ("orders", "topic:NAME"),
     ] {

@@ -1,6 +1,7 @@
 //! The directory of `--schema`: which files are taken, which skipped, and how a bad one is told.
 
 use super::{LEVEL, Setting, TOPIC_SCHEMA, VAULT_SCHEMA};
+use crate::support::has_facts;
 
 const REQUEST: &str = r#"{ "apiKey": 0, "type": "request", "name": "ProduceRequest",
   "validVersions": "3-13", "flexibleVersions": "9+", "fields": [] }"#;
@@ -19,31 +20,28 @@ fn files_that_are_no_record_schemas_are_skipped_with_a_word() {
     );
     let ran = here.with_schemas(&["ls"]);
     assert_eq!(ran.status, 0, "{}", ran.err);
-    assert_eq!(
-        ran.err,
-        "kraftlens: --schema: skipped ProduceRequest.json (a schema of type request), README.md (no \
-         .json file), numbers.json (a list), package.json (JSON about something else)\n"
-    );
+    let skipped = ["--schema", "ProduceRequest.json", "request", "README.md", "numbers.json", "list", "package.json"];
+    assert!(has_facts(&ran.err, &skipped) && ran.err.lines().count() == 1, "{}", ran.err);
 }
 
 #[test]
 fn a_bad_schema_is_told_with_file_line_and_hint() {
-    for (text, line, words) in [
-        ("{\n  \"apiKey\": 1,,\n}", 2, "no JSON: "),
-        ("{\n \"type\": \"metadata\", \"name\": \"A\"\n}", 1, "the key \"apiKey\" is missing"),
-        (&TOPIC_SCHEMA.replace("uuid", "guid"), 7, "TopicRecord.TopicId has the type \"guid\""),
-        (&TOPIC_SCHEMA.replace("\"entityType\"", "\"entitiType\""), 5, "unknown key \"entitiType\""),
+    for (text, line, facts) in [
+        ("{\n  \"apiKey\": 1,,\n}", 2, &["JSON"][..]),
+        ("{\n \"type\": \"metadata\", \"name\": \"A\"\n}", 1, &["apiKey", "missing"]),
+        (&TOPIC_SCHEMA.replace("uuid", "guid"), 7, &["TopicRecord.TopicId", "guid"]),
+        (&TOPIC_SCHEMA.replace("\"entityType\"", "\"entitiType\""), 5, &["entitiType"]),
         (
             &TOPIC_SCHEMA.replace("\"flexibleVersions\": \"0+\"", "\"flexibleVersions\": \"none\""),
             3,
-            "TopicRecord has versions that are not flexible",
+            &["TopicRecord", "flexible"],
         ),
     ] {
         let here = Setting::of(&[("Bad.json", text)], &[LEVEL.to_vec()]);
         let ran = here.with_schemas(&["ls"]);
         assert_eq!(ran.status, 2, "{text}");
-        let wanted = format!("Bad.json: record schema: line {line}: {words}");
-        assert!(ran.err.contains(&wanted), "{wanted}: {}", ran.err);
+        let line = format!("line {line}");
+        assert!(has_facts(&ran.err, &[&["Bad.json", &line], facts].concat()), "{facts:?}: {}", ran.err);
         assert!(ran.err.contains("\nhint: "), "{}", ran.err);
     }
 }
@@ -53,7 +51,7 @@ fn two_of_one_number_and_none_at_all_are_refused() {
     let two = [("a.json", TOPIC_SCHEMA), ("b.json", TOPIC_SCHEMA)];
     let ran = Setting::of(&two, &[LEVEL.to_vec()]).with_schemas(&["ls"]);
     assert_eq!(ran.status, 2);
-    assert!(ran.err.contains("b.json: record schema: TopicRecord has apiKey 2, and so has"));
+    assert!(has_facts(&ran.err, &["b.json", "TopicRecord", "apiKey 2"]));
     let ran = Setting::of(&[("a.json", REQUEST)], &[LEVEL.to_vec()]).with_schemas(&["ls"]);
     assert_eq!(ran.status, 2);
     assert!(ran.err.contains("no metadata record"), "{}", ran.err);

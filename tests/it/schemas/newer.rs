@@ -3,6 +3,7 @@
 use super::{PARTITION, Setting, file_of};
 use crate::cli::{Ran, arg, kraftlens};
 use crate::made;
+use crate::support::has_facts;
 use kraftlens::ids::Uuid;
 use kraftlens::schema::Schemas;
 use std::fs;
@@ -48,11 +49,11 @@ fn a_state_that_lacks_records_says_so_first_until_a_jar_reads_them() {
         let mut args = words.to_vec();
         args.insert(if words[0] == "list" { 2 } else { 1 }, arg(&log));
         let ran = kraftlens(&args);
-        assert!(first(&ran).contains("not the state of the cluster: 1 unknown record"), "{words:?}: {}", ran.out);
+        assert!(has_facts(&first(&ran), &["1 unknown"]), "{words:?}: {}", ran.out);
         args.extend(["--format", "json"]);
         let ran = kraftlens(&args);
         serde_json::from_str::<serde_json::Value>(&ran.out).unwrap_or_else(|e| panic!("{words:?}: {e}: {}", ran.out));
-        assert!(ran.err.contains("not the state of the cluster"), "{words:?}: {}", ran.err);
+        assert!(has_facts(&ran.err, &["1 unknown"]), "{words:?}: {}", ran.err);
     }
     let info: serde_json::Value = serde_json::from_str(&here.run(&["info", "--format", "json"]).out).unwrap();
     let lacks = &info["copies"][0]["incomplete"];

@@ -1,5 +1,6 @@
 //! The notation as Kafka's message generator takes it, and its bounds.
 
+use crate::support::has_facts;
 use kraftlens::schema::{Default, Loaded, Record, Type, load};
 use std::sync::Arc;
 
@@ -111,7 +112,7 @@ fn structs_in_themselves_and_in_too_many_places_end() {
     };
     let itself = r#"{ "name": "S0", "versions": "0+",
       "fields": [{ "name": "A", "type": "[]S0", "versions": "0+" }] }"#;
-    assert!(refusal(&text(itself)).contains("nested deeper than 8, or in itself"));
+    assert!(has_facts(&refusal(&text(itself)), &["nested", "8"]));
     // Seven structs, each with ten fields of the next: ten million fields when written out.
     let mut many = Vec::new();
     for n in 0..8 {

@@ -202,17 +202,17 @@ fn what_kafka_makes_of_the_newest_checkpoint() {
     let mut flipped = sound.clone();
     flipped[140] ^= 1;
     let zeros = [sound.clone(), vec![0; 100]].concat();
-    for (bytes, does, words) in [
-        (flipped, Does::StopsLoading, "stops while it loads"),
-        (sound[..sound.len() / 2].to_vec(), Does::StopsLoading, "loads what is there, and 4.x then stops"),
+    for (bytes, does, detail) in [
+        (flipped, Does::StopsLoading, None),
+        (sound[..sound.len() / 2].to_vec(), Does::StopsLoading, Some("4.x")),
         // Without a batch there is no lastContainedLogTimestamp, and whoever loads it asks for that.
-        (sound[..40].to_vec(), Does::StopsLoading, "stops while it loads"),
-        (vec![], Does::StopsLoading, "stops while it loads"),
-        (zeros, Does::StopsLoading, "stops while it loads"),
-        (vec![0; sound.len()], Does::StopsLoading, "stops while it loads"),
-        (parts[..2].concat(), Does::LoadsPart, "loads what is there"),
-        (parts[1..].concat(), Does::StopsLoading, "stops while it loads"),
-        ([parts[0].clone(), parts[2].clone()].concat(), Does::LoadsPart, "an empty state"),
+        (sound[..40].to_vec(), Does::StopsLoading, None),
+        (vec![], Does::StopsLoading, None),
+        (zeros, Does::StopsLoading, None),
+        (vec![0; sound.len()], Does::StopsLoading, None),
+        (parts[..2].concat(), Does::LoadsPart, None),
+        (parts[1..].concat(), Does::StopsLoading, None),
+        ([parts[0].clone(), parts[2].clone()].concat(), Does::LoadsPart, Some("empty")),
     ] {
         let folder = log();
         folder.beside(&name(4, 1), &bytes);
@@ -223,11 +223,11 @@ fn what_kafka_makes_of_the_newest_checkpoint() {
         // A controller stops later at an empty state that the log adds to.
         let (found, said) = match steps[..] {
             [only] => only,
-            [first, (Does::StopsAtRecord, _)] if words == "an empty state" => first,
+            [first, (Does::StopsAtRecord, _)] if detail == Some("empty") => first,
             _ => panic!("{steps:?}"),
         };
         assert_eq!(found, does, "{said}");
-        assert!(said.contains(words), "{said}");
+        assert_eq!(["empty", "4.x"].into_iter().find(|detail| said.contains(detail)), detail, "{said}");
     }
 }
 

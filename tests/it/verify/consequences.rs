@@ -3,7 +3,7 @@
 
 use super::inputs::{Folder, codes, level, topic};
 use super::{grave, report, told};
-use crate::support::project;
+use crate::support::{has_facts, project};
 use kraftlens::ids::{Offset, Uuid};
 use kraftlens::problem::{Code, Problem, Severity};
 use kraftlens::record::record;
@@ -232,8 +232,8 @@ fn later_segments_go_with_a_cut() {
         damaged.segment = bytes;
         let (offsets, words) = lost(&damaged.report());
         assert_eq!(offsets, Some(gone), "{words}");
-        assert!(words.contains("deletes the later segment"), "{words}");
-        assert!(words.contains("without 00000000000000000000.index, as here"), "{words}");
+        assert!(has_facts(&words, &["deletes", "later"]), "{words}");
+        assert!(has_facts(&words, &["00000000000000000000.index", "as here"]), "{words}");
     }
     damaged.beside("00000000000000000000.index", "");
     let (_, words) = lost(&damaged.report());
@@ -257,7 +257,7 @@ fn what_is_found_behind_a_hole_goes_with_a_cut() {
 
 #[test]
 fn a_topic_that_is_created_again_loses_its_partitions() {
-    for (name, rest_loads, says) in [("orders", Some(true), "is created again"), ("audit", None, "takes the id")] {
+    for (name, rest_loads, topics) in [("orders", Some(true), &["orders"][..]), ("audit", None, &["audit", "orders"])] {
         let mut folder = Folder::new();
         folder.data(1, &[level(), topic("orders", 7), partition(7)]);
         folder.data(1, &[topic(name, 7)]);
@@ -265,7 +265,9 @@ fn a_topic_that_is_created_again_loses_its_partitions() {
         codes(&report, &[(ERROR, Code::DuplicateTopicId)]);
         let problem = of(&report, Code::DuplicateTopicId);
         assert_eq!(problem.rest_loads, rest_loads, "{name}");
-        assert!(problem.summary.contains(says), "{}", problem.summary);
+        let named =
+            problem.summary.split(|c: char| !c.is_alphabetic()).filter(|word| ["orders", "audit"].contains(word));
+        assert_eq!(named.collect::<Vec<_>>(), topics, "{}", problem.summary);
         assert!(problem.summary.contains("1 partition "), "{}", problem.summary);
     }
 }

@@ -1,6 +1,7 @@
 //! Directories made for one check each: what is wrong, and the nearest thing that is not.
 
 use super::{grave, report, told};
+use crate::support::has_facts;
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::log::writer::{BatchWriter, control_key, segment_name};
 use kraftlens::problem::{Code, Severity};
@@ -294,7 +295,7 @@ fn strings_that_are_no_utf_8_are_told() {
     let report = folder.report();
     codes(&report, &[(Severity::Warning, Code::BadUtf8)]);
     let said = &report.problems.kept()[0].summary;
-    assert!(said.contains("TopicRecord") && said.contains("byte 3 of its value"), "{said}");
+    assert!(said.contains("TopicRecord") && has_facts(&said, &["byte 3", "value"]), "{said}");
 }
 
 /// Encodings that Kafka reads and does not write.

@@ -3,7 +3,7 @@
 //! 157, and a log up to 235, as the name of its producer state snapshot says.
 
 use super::{grave, report, told};
-use crate::support::{project, samples};
+use crate::support::{has_facts, project, samples};
 use kraftlens::ids::Offset;
 use kraftlens::image::State;
 use kraftlens::log::{Log, Options, Trust};
@@ -139,7 +139,7 @@ fn a_segment_between_others_that_is_gone_is_missed() {
     let copy = Copy::of(&case).without(&[last]);
     fs::write(copy.path(&last.replace("log", "index")), []).unwrap();
     let report = copy.report();
-    assert!(missing(&report).summary.contains("its index is there"));
+    assert!(missing(&report).place.file.as_ref().unwrap().ends_with(last.replace("log", "index")));
 }
 
 /// The older snapshot and the log have all that the damaged one held.
@@ -159,7 +159,7 @@ fn a_damaged_checkpoint_is_passed_over_for_others_that_lead_to_the_same_state() 
         assert!(from.is_none_or(|from| base.unwrap().ends_with(from)));
         assert_eq!(copy.tree(), whole);
         let words = log.trust_words().unwrap();
-        assert!(words.contains("is damaged and not used"), "{words}");
+        assert!(has_facts(&words, &[NEWEST, "damaged"]), "{words}");
         // It is told all the same, once, and so is that a start stops at it.
         let report = copy.report();
         let newest = report

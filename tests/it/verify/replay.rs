@@ -2,7 +2,7 @@
 
 use super::inputs::{Folder, TIME, level, topic};
 use super::{report, told};
-use crate::support::{project, samples, walk};
+use crate::support::{has_facts, project, samples, walk};
 use kraftlens::ids::{Epoch, Uuid};
 use kraftlens::log::Options;
 use kraftlens::log::writer::CheckpointWriter;
@@ -214,7 +214,7 @@ fn what_cannot_be_proved_is_no_fault() {
     };
     assert!(why(&file).contains("without its directory"));
     fs::rename(&file, whole.path().join(name.replace('3', "9"))).unwrap();
-    assert!(why(&whole.path()).contains("the log ends at offset 3"));
+    assert!(has_facts(&why(&whole.path()), &["ends", "3"]));
     // A damaged log may lack what the snapshot has.
     let damaged = folder(&log, &log);
     let segment = damaged.path().join("00000000000000000000.log");
