@@ -388,20 +388,17 @@ fn every_action_of_a_remedy_is_needed_and_together_they_do() {
                 stuck += 1;
                 continue;
             }
-            let after = |without: Option<usize>| {
-                let (mut cluster, mut changes) = (cluster.clone(), request.changes.clone());
-                for (n, action) in found.actions.iter().enumerate() {
-                    if Some(n) != without {
-                        action.apply(&mut cluster, &mut changes);
-                    }
+            // The actions before the one that is left out are applied only once.
+            let (mut done, mut changes) = (cluster.clone(), request.changes.clone());
+            for (n, spared) in found.actions.iter().enumerate() {
+                let (mut without, mut asked) = (done.clone(), changes.clone());
+                for action in &found.actions[n + 1..] {
+                    action.apply(&mut without, &mut asked);
                 }
-                refusals(&cluster, &changes, reading)
-            };
-            assert_eq!(after(None), NONE, "round {round}: {found:?}");
-            for n in 0..found.actions.len() {
-                let spared = &found.actions[n];
-                assert_ne!(after(Some(n)), NONE, "round {round}: {spared:?} is not needed");
+                assert_ne!(refusals(&without, &asked, reading), NONE, "round {round}: {spared:?} is not needed");
+                spared.apply(&mut done, &mut changes);
             }
+            assert_eq!(refusals(&done, &changes, reading), NONE, "round {round}: {found:?}");
             cured += 1;
         }
     }
