@@ -14,21 +14,38 @@ pub(super) fn server(context: &Context<'_>) -> String {
 /// `--bootstrap-controller HOST:PORT` of a voter, which accepts config changes even if no broker is up.
 // Kafka: KIP-919; controllers support few read requests.
 pub(super) fn controller(context: &Context<'_>) -> String {
-    let image = context.image();
-    let voters = image.quorum().voters().into_iter().flat_map(|set| &set.voters).flat_map(|voter| &voter.endpoints);
-    let voter = voters.map(|endpoint| format!("{}:{}", endpoint.host, endpoint.port)).next();
-    let ids = image.quorum().voter_ids();
-    let mut registered = ids.iter().filter_map(|id| {
-        let controller = image.cluster().controllers().get(&id.0)?;
-        let record = image.records().controller(controller.registration)?;
-        let endpoint = record.end_points.iter().next()?;
-        Some(format!("{}:{}", endpoint.host.to_str(), endpoint.port))
-    });
-    let address = voter.or_else(|| registered.next());
-    format!("--bootstrap-controller {}", address.unwrap_or_else(|| "HOST:9093".to_owned()))
+    let address = voter_addresses(context.image()).into_iter().next();
+    format!("--bootstrap-controller {}", address.as_deref().unwrap_or("HOST:9093"))
 }
 
-pub(crate) fn server_of(image: &Image) -> String {
+fn voter_addresses(image: &Image) -> Vec<String> {
+    let address = |id: NodeId| {
+        let voter = image.quorum().voters().and_then(|set| set.voters.iter().find(|voter| voter.id == id));
+        if let Some(endpoint) = voter.and_then(|voter| voter.endpoints.first()) {
+            return Some(format!("{}:{}", endpoint.host, endpoint.port));
+        }
+        let record = image.records().controller(image.cluster().controllers().get(&id.0)?.registration)?;
+        let endpoint = record.end_points.iter().next()?;
+        Some(format!("{}:{}", endpoint.host.to_str(), endpoint.port))
+    };
+    image.quorum().voter_ids().into_iter().filter_map(address).collect()
+}
+
+/// Where kafka-metadata-quorum.sh connects: to any voter, because the brokers may be down. The log has their addresses
+/// from Kafka 3.7 on, which also added --bootstrap-controller.
+pub(crate) fn quorum_server(image: &Image) -> String {
+    match voter_addresses(image).as_slice() {
+        [] => server_of(image),
+        all => format!("--bootstrap-controller {}", all.join(",")),
+    }
+}
+
+/// The tool reads the new voter's id and listeners from its config file.
+pub(crate) fn add_controller(server: &str) -> String {
+    format!("kafka-metadata-quorum.sh {server} --command-config server.properties add-controller")
+}
+
+fn server_of(image: &Image) -> String {
     let brokers = image.cluster().brokers().values();
     let up = brokers.clone().filter(|broker| !broker.fenced && !broker.in_controlled_shutdown);
     let address = up.chain(brokers).find_map(|broker| {
@@ -108,7 +125,7 @@ fn named(advice: &str, ids: &[Id], image: &Image) -> String {
     let others: Vec<String> = others.iter().map(name).collect();
     match filled.strip_suffix('.') {
         Some(sentence) if filled != advice && !others.is_empty() => {
-            format!("{sentence}; the same for {}.", listed(&others))
+            format!("{sentence}. Do the same for {}.", listed(&others))
         }
         _ => filled,
     }

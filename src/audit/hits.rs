@@ -239,7 +239,18 @@ impl<'a> Violations<'a> {
         }
         for what in self.rule.advice.split_inclusive(". ") {
             let what = commands::filled(what.trim_end(), &self.ids, self.image);
-            self.step(None, what);
+            for sentence in what.split_inclusive(". ").map(str::trim_end) {
+                // A full stop would be pasted with the command.
+                let has_command = sentence.contains(" --bootstrap-");
+                self.step(None, sentence.strip_suffix('.').filter(|_| has_command).unwrap_or(sentence));
+            }
+        }
+    }
+
+    /// Adds a step that repeats the last one for other objects.
+    pub(super) fn repeat_for(&mut self, others: &[impl std::fmt::Display]) {
+        if !others.is_empty() {
+            self.step("then", format!("do the same for {}", listed(others)));
         }
     }
 

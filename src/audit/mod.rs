@@ -25,7 +25,7 @@ pub use acls::{Acl, Acls};
 pub use baseline::{Baseline, NotABaseline};
 pub use brokers::{Brokers, Directory};
 #[cfg(feature = "cli")]
-pub(crate) use commands::server_of as bootstrap_server;
+pub(crate) use commands::{add_controller, quorum_server};
 pub use context::{Context, Parameters};
 pub use hits::Violations;
 pub use look::{Effort, look};
@@ -265,9 +265,27 @@ fn before_checkpoint(mut audit: Audit, parameters: &Parameters) -> Audit {
                 problem.severity = Severity::Info;
             }
         }
-        audit.shutdown = Some((found, audit.state.clone()));
+        let mut state = audit.state.clone();
+        if let Some((down, earliest)) = already_down(log, &found, parameters) {
+            audit.ruled.retain(|problem| problem.code != down.code);
+            audit.ruled.insert(0, down);
+            state = earliest;
+        }
+        audit.shutdown = Some((found, state));
     }
     audit
+}
+
+/// Brokers that are down in the earliest known state and took no part in the shutdown, which had begun by then.
+fn already_down(log: &Log, shutdown: &Shutdown, parameters: &Parameters) -> Option<(Problem, State)> {
+    let first = log.again(log.until(), Base::Earliest).ok()?.apply_from().plus(-1);
+    let Audit { state, ruled, .. } = audit_to_end(&Arc::new(log.again(Some(first), Base::Newest).ok()?), parameters);
+    let mut down = ruled.into_iter().find(|p| p.code.as_str() == "broker-down" && p.severity > Severity::Info)?;
+    // The shutdown has already shrunk ISRs.
+    down.consequences.retain(|follows| follows.what == "offline");
+    let brokers = state.image().cluster().brokers();
+    let is_separate = brokers.values().all(|broker| !broker.fenced || !shutdown.brokers.contains_key(&broker.id));
+    is_separate.then_some((down, state))
 }
 
 fn wanted(parameters: &Parameters) -> Vec<&'static Rule> {

@@ -310,7 +310,8 @@ fn pass_some<'a>(context: &Context<'a>, wanted: &[&'static Rule], topics: &[&'a 
         for partition in topic.partitions() {
             let case = Case::of(context, topic, partition, of_topic);
             placed.count(topic, &case.view);
-            let is_awaited = partition.is_offline() && !case.candidates().awaited.is_empty();
+            let is_awaited =
+                partition.is_offline() && !case.candidates().awaited.is_empty() && case.eligible().is_none();
             match case.lacks() {
                 Lacks::Down => down.add(&case),
                 Lacks::Address => address.add(&case),

@@ -4,6 +4,7 @@
 use super::Copy;
 use super::overlap::overlap;
 use crate::ids::{NodeId, Offset, Timestamp};
+use crate::log_dirs::registered;
 use serde::Serialize;
 use std::collections::BTreeSet;
 
@@ -83,6 +84,7 @@ pub(super) fn group(copies: &[Copy<'_>]) -> Vec<Vec<usize>> {
             None => groups.push(vec![at]),
         }
     }
+    join_misformatted(&mut groups, copies);
     for group in &mut groups {
         group.sort_unstable();
     }
@@ -91,6 +93,28 @@ pub(super) fn group(copies: &[Copy<'_>]) -> Vec<Vec<usize>> {
         (named.is_none(), named)
     });
     groups
+}
+
+/// Moves empty disks that were formatted with the wrong cluster.id to the cluster that expects them: as a voter that is
+/// otherwise missing, or as a registered log directory.
+fn join_misformatted(groups: &mut Vec<Vec<usize>>, copies: &[Copy<'_>]) {
+    let expects = |cluster: &[usize], disk: &Copy<'_>| {
+        let mut members = cluster.iter().filter_map(|at| copies.get(*at));
+        let newest = members.clone().filter(|copy| copy.end > Offset(0)).max_by_key(|copy| copy.reach());
+        let (Some(newest), Some(node)) = (newest, disk.node()) else { return false };
+        let is_registered = disk.directory().is_some_and(|id| registered(newest.state.image(), node.0).contains(&id));
+        let is_missing =
+            newest.voters().contains(&node) && members.all(|copy| copy.node().is_some_and(|id| id != node));
+        disk.end <= Offset(0) && disk.errors == 0 && (is_registered || is_missing)
+    };
+    for at in (0..groups.len()).rev() {
+        let disks = groups.remove(at);
+        let fits = |cluster: &[usize]| disks.iter().filter_map(|at| copies.get(*at)).all(|disk| expects(cluster, disk));
+        match groups.iter_mut().find(|cluster| fits(cluster)) {
+            Some(cluster) => cluster.extend(disks),
+            None => groups.insert(at, disks),
+        }
+    }
 }
 
 fn kinship(one: &Copy<'_>, other: &Copy<'_>) -> Kinship {

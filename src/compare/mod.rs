@@ -395,7 +395,9 @@ fn cluster(members: &[usize], copies: &[Copy<'_>], options: Option<&Options>) ->
             ids.push(id);
         }
     }
-    ids.sort_by_key(|id| lineage::plain(id) != Some(*id));
+    let has_log =
+        |id| members.iter().filter_map(|at| copy(*at)).any(|copy| copy.cluster() == Some(id) && copy.end > Offset(0));
+    ids.sort_by_key(|id| (!has_log(*id), lineage::plain(id) != Some(*id)));
     let mut ids = ids.into_iter().map(str::to_owned);
     let (mut histories, unconnected) = histories(members, copies);
     let mut forks = Vec::new();

@@ -148,6 +148,7 @@ pub fn consequences(problem: &Problem) -> impl Iterator<Item = Row> {
         let name = match (&follows.first, follows.partitions) {
             (Some(name), 1) => format!(": {name}"),
             (Some(name), _) => format!(", the first is {name}"),
+            (None, _) if follows.what == "too few in sync" => ", where writes with acks=all fail".to_owned(),
             (None, _) => String::new(),
         };
         Row::new(follows.what, count + &name)

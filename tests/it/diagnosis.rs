@@ -191,7 +191,7 @@ fn a_partition_without_a_leader_gets_the_step_that_helps_it() {
         &found.unwrap_or_else(|| panic!("{code}")).problem
     };
     let offline = problem("broker-down").consequences.iter().find(|follows| follows.what == "offline").unwrap();
-    assert_eq!((offline.partitions, offline.first.as_deref()), (2, Some("orders-0")));
+    assert_eq!((offline.partitions, offline.first.as_deref()), (1, Some("orders-0")));
     assert_eq!(diagnosis.problems[0].offline, 3);
     let stuck = problem("offline-partition");
     let named: Vec<_> = stuck.evidence.as_ref().unwrap().objects.iter().map(|object| &*object.object).collect();

@@ -46,16 +46,15 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         ConfigResourceType::BROKER_LOGGER => "broker-loggers",
         _ => "topics",
     };
-    let more = match count.saturating_sub(1) {
-        0 => String::new(),
-        more => format!("; the same for {more} more"),
-    };
     let command = format!(
-        "kafka-configs.sh {} --alter --entity-type {of} --entity-name {} --delete-config {}{more}",
+        "kafka-configs.sh {} --alter --entity-type {of} --entity-name {} --delete-config {}",
         server(context),
         shell_word(&resource.name),
         shell_word(key)
     );
     hits.step("Kafka 3.9 or earlier", command);
+    if let more @ 1.. = count.saturating_sub(1) {
+        hits.repeat_for(&[format!("{more} more")]);
+    }
     hits.step("Kafka 4.0 or 4.1", "upgrade to 4.2 or later");
 }

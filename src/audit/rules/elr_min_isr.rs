@@ -8,7 +8,6 @@ use crate::kafka::features::ELR_VERSION;
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
-use crate::text::listed;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "elr-min-isr", severity: Severity::Error },
@@ -67,7 +66,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         hits.step(None, format!("{set} --entity-default --add-config {MIN_ISR}=2"));
     }
     if let Some((first, others)) = own.split_first() {
-        let also = if others.is_empty() { String::new() } else { format!("; the same for {}", listed(others)) };
-        hits.step(None, format!("{set} --entity-name {first} --delete-config {MIN_ISR}{also}"));
+        hits.step(None, format!("{set} --entity-name {first} --delete-config {MIN_ISR}"));
+        hits.repeat_for(others);
     }
 }

@@ -35,9 +35,9 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         hits.step("if it never comes back", words);
     }
     if let Some((first, others)) = free.iter().chain(&held).copied().collect::<Vec<_>>().split_first() {
-        let also = if others.is_empty() { String::new() } else { format!("; the same for {}", listed(others)) };
         let when = if held.is_empty() { "if it never comes back" } else { "then" };
-        hits.step(when, format!("kafka-cluster.sh unregister {} --id {first}{also}", server(context)));
+        hits.step(when, format!("kafka-cluster.sh unregister {} --id {first}", server(context)));
+        hits.repeat_for(others);
     }
 }
 

@@ -4,7 +4,6 @@ use crate::ids::NodeId;
 use crate::kafka::levels::{CONTROLLERS_UNREGISTER, METADATA_VERSION};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
-use crate::text::listed;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "gone-controller", severity: Severity::Warning },
@@ -57,22 +56,14 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
 /// Adds the steps for a stale registration, which depend only on metadata.version.
 fn steps(context: &Context<'_>, gone: &[i32], hits: &mut Violations<'_>) {
     let Some((first, others)) = gone.split_first() else { return };
-    let also = match others {
-        [] => String::new(),
-        others => format!("; the same for {}", listed(others)),
-    };
     let level = context.image().features().metadata_version().map_or(0, |(level, _)| level);
     if level >= CONTROLLERS_UNREGISTER {
         let server = server(context);
-        return hits.step(
-            "if it never comes back",
-            format!("kafka-cluster.sh unregister-controller {server} --id {first}{also}"),
-        );
+        hits.step("if it never comes back", format!("kafka-cluster.sh unregister-controller {server} --id {first}"));
+        return hits.repeat_for(others);
     }
-    hits.step(
-        "stock Kafka",
-        format!("start a controller with id {first} on the new release once: it registers again{also}"),
-    );
-    let what = format!("kafka-cluster.sh decommission-controller {} --controller-id {first}{also}", server(context));
+    hits.step("stock Kafka", format!("start a controller with id {first} on the new release once: it registers again"));
+    let what = format!("kafka-cluster.sh decommission-controller {} --controller-id {first}", server(context));
     hits.step("patched Kafka", what);
+    hits.repeat_for(others);
 }

@@ -10,8 +10,8 @@ pub(super) const RULE: Rule = Rule {
     says: ["quota is for a host name, not for an address", "quotas are for host names, not for addresses"],
     meaning: "A broker resolves the name at startup. If that fails, it logs one line and stops loading quotas, so \
               some unrelated quotas are not enforced either.",
-    advice: "Set the quota for the address with kafka-configs.sh --alter --entity-type ips --entity-name ADDRESS, and \
-             delete the host name's quota while the name still resolves.",
+    advice: "Set the quota for the address with kafka-configs.sh --alter --entity-type ips --entity-name ADDRESS. \
+             Then delete the host name's quota while the name still resolves.",
     kafka: "ClientQuotaMetadataManager.handleIpQuota, DynamicClientQuotaPublisher",
     check: Check::State(check),
 };

@@ -12,9 +12,9 @@ pub(super) const RULE: Rule = Rule {
     meaning: "No software registers ranges up to 32767. Somebody opened them so that a controller that has left no \
               longer blocks upgrades, but nothing records why. A controller that is still in use would accept a \
               level that it cannot read.",
-    advice: "If the controller runs, restart it: it registers what it supports. If it has left, decommission it \
-             with a patched kafka-cluster.sh decommission-controller --controller-id N; from metadata.version \
-             4.4-IV2 on remove it with kafka-cluster.sh unregister-controller --id N.",
+    advice: "If the controller runs, restart it: it registers what it supports. If it has left, decommission it with \
+             a patched kafka-cluster.sh decommission-controller --controller-id N. From metadata.version 4.4-IV2 on \
+             remove it with kafka-cluster.sh unregister-controller --id N.",
     kafka: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
     check: Check::State(check),
 };

@@ -9,8 +9,8 @@ pub(super) const RULE: Rule = Rule {
     says: ["config belongs to a topic that does not exist", "configs belong to topics that do not exist"],
     meaning: "Kafka deletes a topic's configs with the topic, unless it was created, configured and deleted in one \
               batch. A later topic with the same name inherits these configs.",
-    advice: "Create a topic of that name and delete it again, or delete the configs with kafka-configs.sh \
-             --alter --entity-type topics --entity-name NAME --delete-config KEY after it was created.",
+    advice: "Create a topic of that name and delete it again, or create it and delete the configs with \
+             kafka-configs.sh --alter --entity-type topics --entity-name NAME --delete-config KEY.",
     kafka: "ConfigurationsDelta.replay(RemoveTopicRecord)",
     check: Check::State(check),
 };

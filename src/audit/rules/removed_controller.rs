@@ -1,4 +1,4 @@
-use crate::audit::commands::server;
+use crate::audit::commands::{add_controller, quorum_server};
 use crate::audit::{Check, Context, Rule, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -39,7 +39,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let (off, back) = match is_dynamic {
         true => (
             "if it starts, it only follows the leader, and registers again",
-            format!("start it, then on it kafka-metadata-quorum.sh {} add-controller", server(context)),
+            format!("start it, then run on it: {}", add_controller(&quorum_server(context.image()))),
         ),
         false => (
             "if it starts with its old controller.quorum.voters, it asks for votes",

@@ -1,4 +1,4 @@
-use crate::audit::commands::server;
+use crate::audit::commands::{add_controller, quorum_server};
 use crate::audit::{Check, Context, Rule, Violations};
 use crate::ids::Uuid;
 use crate::model::Id;
@@ -51,13 +51,13 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         }
         hits.headline(format!("node {node} does not have the disk that voter {node} registered, so it has no vote"));
         hits.step(Step::LEADERLESS, "start the other voters first");
+        let server = quorum_server(context.image());
         let remove = format!(
-            "kafka-metadata-quorum.sh {} remove-controller --controller-id {node} --controller-directory-id {}, then \
-             add-controller on this node",
-            server(context),
+            "kafka-metadata-quorum.sh {server} remove-controller --controller-id {node} --controller-directory-id {}",
             voter.directory
         );
         hits.step(Step::LED, remove);
+        hits.step(Step::LED, format!("then, on this node, run {}", add_controller(&server)));
         let last = format!(
             "save a copy of the metadata directory, write directory.id={} into meta.properties, and start this node",
             voter.directory

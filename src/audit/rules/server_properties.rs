@@ -1,7 +1,7 @@
 use crate::audit::{Check, Context, Rule, Violations};
 use crate::ids::NodeId;
 use crate::log::{STATIC_VOTERS, ServerProperties};
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Code, RuleCode, Severity};
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -21,7 +21,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         return;
     };
     let all = [
-        identity(context, file),
+        identity(context, file).or_else(|| no_identity(context, file)),
         roles(file).or_else(|| lost_role(context, file)),
         metadata_dir(context, file),
         log_dirs(context, file),
@@ -271,5 +271,17 @@ fn wrong_node(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
                 fix: format!("correct the address in {key}"),
             })
         })
+    })
+}
+
+/// meta.properties is missing from the very directory that the file names, so this is not a partial copy.
+fn no_identity(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
+    let dirs = ["metadata.log.dir", "log.dirs", "log.dir"].into_iter().find_map(|key| list(file, key))?;
+    let (home, log) = (Path::new(dirs.first()?), context.log());
+    let is_here = std::path::absolute(log.folder()?).ok()?.parent() == Some(home);
+    let is_reported = log.problems().counts().any(|(code, ..)| code == Code::NoIdentity);
+    (is_here && !is_reported && !log.storage().is_file(&home.join("meta.properties"))).then(|| Fault {
+        what: format!("{} has no meta.properties: the node refuses to start", home.display()),
+        fix: "recreate it with version=1 and the node's old node.id, cluster.id and directory.id".to_owned(),
     })
 }

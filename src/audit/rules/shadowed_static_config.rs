@@ -9,8 +9,8 @@ pub(super) const RULE: Rule = Rule {
     says: ["static config is overridden by a dynamic config", "static configs are overridden by dynamic configs"],
     meaning: "A dynamic config overrides server.properties, even after a restart, so editing the file has no effect. \
               Reported when the file's value is neither Kafka's default nor what most other brokers use.",
-    advice: "Keep one of the two. kafka-configs.sh --alter --entity-type brokers --entity-name N --delete-config KEY \
-             makes the file apply again. For the cluster default, use --entity-default instead of the name.",
+    advice: "Keep one of the two. To make the file apply again, run kafka-configs.sh --alter --entity-type brokers \
+             --entity-name N --delete-config KEY. For the cluster default, use --entity-default instead of the name.",
     kafka: "DynamicBrokerConfig, RegisterBrokerRecord",
     check: Check::State(check),
 };

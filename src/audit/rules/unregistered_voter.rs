@@ -11,8 +11,8 @@ pub(super) const RULE: Rule = Rule {
               down since, or cannot reach the active controller. The quorum may have lost a member without anybody \
               noticing, and in a static quorum upgrades are refused.",
     advice: "Start the controller, or check its log to see why it does not register. If it will not come back, take \
-             it out of the voters: with kraft.version 1 by kafka-metadata-quorum.sh remove-controller --controller-id \
-             N --controller-directory-id ID; in a static quorum, where that is refused, out of \
+             it out of the voters. With kraft.version 1, run kafka-metadata-quorum.sh remove-controller \
+             --controller-id N --controller-directory-id ID. In a static quorum, remove it from \
              controller.quorum.voters in the file of every node.",
     kafka: "ControllerRegistrationManager, QuorumFeatures",
     check: Check::State(check),

@@ -6,7 +6,6 @@ use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
 use crate::model::Id;
 use crate::preflight::Member;
 use crate::problem::{RuleCode, Severity};
-use crate::text::listed;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unsupported-feature", severity: Severity::Warning },
@@ -61,8 +60,8 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let server = server(context);
     let mut remove = |command: &str, ids: &[i32]| {
         if let Some((first, others)) = ids.split_first() {
-            let also = if others.is_empty() { String::new() } else { format!("; the same for {}", listed(others)) };
-            hits.step("if it never comes back", format!("kafka-cluster.sh {command} {server} --id {first}{also}"));
+            hits.step("if it never comes back", format!("kafka-cluster.sh {command} {server} --id {first}"));
+            hits.repeat_for(others);
         }
     };
     remove("unregister", &of_brokers);

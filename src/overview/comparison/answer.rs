@@ -5,7 +5,7 @@ mod damage;
 mod voters;
 
 use super::{ClusterReport, Comparison, CopyReport, ForkReport, MemberReport, VoterList};
-use crate::audit::{bootstrap_server, is_of_copy};
+use crate::audit::{add_controller, is_of_copy, quorum_server};
 use crate::compare::{AtStake, Election, Unseen, Verdict};
 use crate::diagnosis::first_problem;
 use crate::ids::NodeId;
@@ -30,11 +30,18 @@ pub(crate) struct Answer {
     pub(crate) why: Option<String>,
     /// What to do, in this order.
     pub(crate) steps: Vec<Step>,
+    /// The copies that these steps repair. Advice for one of them alone could undo the repair.
+    #[serde(skip)]
+    pub(crate) repairs: Vec<usize>,
 }
 
 impl Answer {
     fn new(severity: impl Into<Option<Severity>>, headline: impl Into<String>) -> Self {
-        Self { headline: headline.into(), severity: severity.into(), why: None, steps: Vec::new() }
+        Self { headline: headline.into(), severity: severity.into(), ..Self::default() }
+    }
+
+    fn repairs(self, copies: &[usize]) -> Self {
+        Self { repairs: copies.to_vec(), ..self }
     }
 
     fn why(self, why: impl Into<String>) -> Self {
@@ -199,7 +206,8 @@ impl<'a> Names<'a> {
             };
         }
         let found = self
-            .ids()
+            .misformatted()
+            .or_else(|| self.ids())
             .or_else(|| self.of_one_node())
             .or_else(|| self.one_id())
             .or_else(|| self.cloned())
@@ -209,7 +217,7 @@ impl<'a> Names<'a> {
         let found = found.or_else(|| self.cluster.unseen.as_ref().map(|unseen| self.unseen(unseen)));
         let found = found.or_else(|| self.voters_behind()).or_else(|| self.empty_voter());
         let found = found.or_else(|| self.differing()).or_else(|| self.stuck(count)).or_else(|| self.damaged(count));
-        let found = found.or_else(|| self.without_vote(count));
+        let found = found.or_else(|| self.without_vote(count)).or_else(|| self.without_identity());
         found.unwrap_or_else(|| match is_partial {
             true => Answer::new(
                 Severity::Warning,
@@ -249,15 +257,15 @@ impl<'a> Names<'a> {
         answer.steps(observers.iter().map(|node| Step {
             when: Some(Step::LED),
             what: format!(
-                "controller {node} has no vote. To make it a voter, run on that node: kafka-metadata-quorum.sh \
-                 {server} add-controller"
+                "controller {node} has no vote. To make it a voter, run on that node: {}",
+                add_controller(&server)
             ),
         }))
     }
 
     fn server(&self) -> String {
         let image = self.states.get(self.best()).map(State::image);
-        image.map_or_else(String::new, bootstrap_server)
+        image.map_or_else(String::new, quorum_server)
     }
 
     /// Two quorums continued alone.
@@ -301,7 +309,7 @@ impl<'a> Names<'a> {
             }
             _ => headline,
         };
-        let answer = Answer::new(Severity::Error, headline);
+        let answer = Answer::new(Severity::Error, headline).repairs(&other);
         let (source, rival) = (self.folder(keep), other.first().copied().unwrap_or(keep));
         let diff = format!("`kraftlens diff {source} {}`", self.folder(rival));
         // Checked with Kafka 4.4.0: both nodes then lead and follow with the same records.
@@ -334,7 +342,10 @@ impl<'a> Names<'a> {
                 self.path(keep)
             );
             let answer = Answer::new(Severity::Error, words)
-                .step(format!("set metadata.log.dir={}", folder.trim_end_matches("/__cluster_metadata-0")))
+                .step(format!(
+                    "make sure that metadata.log.dir points to {}",
+                    folder.trim_end_matches("/__cluster_metadata-0")
+                ))
                 .step(format!("move {} out of the log directory, and nothing else", self.folders(&others)));
             return Some(answer);
         }
@@ -457,7 +468,7 @@ impl<'a> Names<'a> {
                 _ => format!("start {missing} of the voters {all} with their own disks"),
             };
             steps.push(step(None, words));
-            steps.extend(replaced.iter().map(|node| self.votes_again(*node)));
+            steps.extend(replaced.iter().flat_map(|node| self.votes_again(*node)));
         }
         let when = Some(LOST).filter(|_| !steps.is_empty());
         // What has the log already is a better voter than a new disk.
@@ -499,15 +510,16 @@ impl<'a> Names<'a> {
     }
 
     /// How a node gets its vote back whose disk is not that of the voter.
-    fn votes_again(&self, node: NodeId) -> Step {
+    fn votes_again(&self, node: NodeId) -> [Step; 2] {
         let old = self.cluster.election.directories.get(&node);
         let old = old.map_or_else(String::new, |id| format!(" --controller-directory-id {id}"));
         let what = format!(
             "node {node} does not have the disk that voter {node} registered: kafka-metadata-quorum.sh {} \
-             remove-controller --controller-id {node}{old}, then add-controller on that node",
+             remove-controller --controller-id {node}{old}",
             self.server()
         );
-        Step { when: Some(Step::LED), what }
+        let add = format!("on node {node}, run {}", add_controller(&self.server()));
+        [Step { when: Some(Step::LED), what }, Step { when: Some("then"), what: add }]
     }
 
     /// Voters that are here on another disk only, where the others are a majority.
@@ -519,7 +531,7 @@ impl<'a> Names<'a> {
         let (noun, has) = if nodes.len() == 1 { ("node", "has") } else { ("nodes", "have") };
         let words = format!("The {count} copies agree, but {noun} {} {has} no vote.", listed(&nodes));
         let steps: Vec<Step> = match swapped.is_empty() {
-            true => nodes.iter().map(|node| self.votes_again(*node)).collect(),
+            true => nodes.iter().flat_map(|node| self.votes_again(*node)).collect(),
             false => vec![self.swapped()],
         };
         (!nodes.is_empty()).then(|| Answer::new(Severity::Warning, words).steps(steps))

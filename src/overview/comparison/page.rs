@@ -84,7 +84,6 @@ pub(crate) fn namesakes(comparison: &Comparison) -> Vec<String> {
             listed(&clones)
         ));
     }
-    all.extend(misformatted(comparison));
     let strangers = first(Relation::Strangers);
     if !strangers.is_empty() {
         all.push(format!(
@@ -95,31 +94,6 @@ pub(crate) fn namesakes(comparison: &Comparison) -> Vec<String> {
         ));
     }
     all
-}
-
-/// Disks that were formatted for another cluster than that of their node.
-fn misformatted(comparison: &Comparison) -> Vec<String> {
-    let all: Vec<Names<'_>> =
-        comparison.clusters.iter().map(|cluster| Names { comparison, cluster, states: &[] }).collect();
-    let (begun, empty): (Vec<_>, Vec<_>) =
-        all.iter().partition(|names| names.members().any(|member| names.has_log(member.copy)));
-    let mut found = Vec::new();
-    for (names, member) in empty.iter().flat_map(|names| names.members().map(move |member| (names, member))) {
-        let (Some(node), Some(own)) = (names.node(member.copy), &names.cluster.id) else { continue };
-        let knows = |other: &&&Names<'_>| {
-            let voters = &other.cluster.election.voters;
-            voters.contains(&node) || other.members().any(|member| other.node(member.copy) == Some(node))
-        };
-        let id = begun.iter().find(knows).and_then(|other| other.cluster.id.as_ref());
-        if let Some(id) = id.filter(|id| *id != own) {
-            found.push(format!(
-                "{} was formatted with cluster.id {own}, but node {node} belongs to {id}: Kafka refuses this \
-                 directory there. When the other nodes have a leader, format it again with --cluster-id {id}.",
-                names.path(member.copy)
-            ));
-        }
-    }
-    found
 }
 
 impl Names<'_> {
@@ -161,7 +135,10 @@ impl Names<'_> {
             let wins = if own.epoch > other.epoch { ", newer: it would win an election" } else { "" };
             let count = own.last_offset.saturating_sub(from).saturating_add(1);
             let records = counted(count, "record", "records");
-            let topics = match own.topics.as_slice() {
+            let name = |topic: &String| {
+                if other.topics.contains(topic) { format!("{topic} (different id)") } else { topic.clone() }
+            };
+            let topics = match own.topics.iter().map(name).collect::<Vec<_>>().as_slice() {
                 [] => String::new(),
                 [one] => format!("topic {one}, "),
                 all => format!("topics {}, ", listed(all)),

@@ -5,6 +5,7 @@ use super::{Answer, Names};
 use crate::compare::changes_from;
 use crate::diagnosis::cut_before;
 use crate::ids::{NodeId, Offset};
+use crate::image::State;
 use crate::problem::{Code, Problem, Severity, Step};
 use crate::text::listed;
 use crate::verify::{self, Does, hindrances};
@@ -62,7 +63,7 @@ impl<'a> Names<'a> {
             [_] => format!("The {count} copies agree, but the log of {names} is damaged."),
             _ => format!("The {count} copies agree, but the logs of {names} are damaged."),
         };
-        Some(Answer::new(Severity::Error, words).steps(self.refilled(&damaged)))
+        Some(Answer::new(Severity::Error, words).repairs(&damaged).steps(self.refilled(&damaged)))
     }
 
     /// Damaged copies without which there is no majority, where no whole one has all that they have. `best` is a whole
@@ -75,7 +76,7 @@ impl<'a> Names<'a> {
         let save = self.save_all();
         if let Some((copy, problem)) = damaged.iter().find_map(|copy| Some((*copy, self.stopped_by(*copy)?))) {
             let words = format!("No controller stays up with the log of {names}: {}.", problem.summary);
-            let answer = Answer::new(Severity::Error, words).step(save);
+            let answer = Answer::new(Severity::Error, words).repairs(damaged).step(save);
             let whole_end = best.and_then(|best| self.copy(best)?.last_offset);
             let cut = self.states.get(copy).and_then(|state| cut_before(state.image().log(), problem));
             if let Some((_, [carve, replace])) = cut.filter(|(end, _)| Some(end.0) > whole_end) {
@@ -91,6 +92,7 @@ impl<'a> Names<'a> {
         let kept =
             self.voting().chain(damaged.iter().copied()).filter_map(|copy| self.kept(copy)).max().unwrap_or_default();
         let answer = Answer::new(Severity::Error, format!("Do not start any node yet: the log of {names} is damaged."))
+            .repairs(damaged)
             .step(save)
             .step(self.joined())
             .step(format!("put that log in place of the *.log files in {folders} before any node starts"))
@@ -115,7 +117,8 @@ impl<'a> Names<'a> {
 
     /// What is left of the log of a copy when its node has opened it: the offset after it.
     fn kept(&self, at: usize) -> Option<Offset> {
-        let recovery = self.states.get(at)?.image().log().recovery()?;
+        let is_usable = |state: &&State| state.problems().counts().all(|(code, ..)| code != Code::MisnumberedBatch);
+        let recovery = self.states.get(at).filter(is_usable)?.image().log().recovery()?;
         recovery.ok().map(|recovery| recovery.end)
     }
 

@@ -101,8 +101,53 @@ impl Names<'_> {
     fn restore(&self, answer: Answer, copies: &[usize]) -> Answer {
         let (source, targets) = (self.folder(self.best()), self.folders(copies));
         answer
+            .repairs(copies)
             .step(self.save_all())
             .step(format!("put a copy of {source} in place of {targets} before any node starts"))
+    }
+
+    /// Empty disks with a different cluster.id than the disks that have a log.
+    pub(super) fn misformatted(&self) -> Option<Answer> {
+        let right = self.cluster.id.as_ref()?;
+        let id = |copy: usize| self.copy(copy)?.subject.cluster_id.as_ref().filter(|id| *id != right);
+        let wrong: Vec<usize> = self.members().map(|member| member.copy).filter(|copy| id(*copy).is_some()).collect();
+        let first = *wrong.first().filter(|_| !wrong.iter().any(|copy| self.has_log(*copy)))?;
+        let (path, node) = (self.path(first), self.node(first)?);
+        let answer = Answer::new(
+            Severity::Error,
+            format!("Node {node} cannot join: {path} was formatted with another cluster.id."),
+        )
+        .why(format!("it has {}, but the cluster is {right}", id(first)?))
+        .step(format!(
+            "mount the right disk; or, if {path} holds no data, set cluster.id={right} in its meta.properties"
+        ))
+        .step("run this comparison again before you start any node");
+        Some(answer.repairs(&[first]))
+    }
+
+    /// A log without meta.properties next to nodes that have one, while a voter is missing. On its own such a log
+    /// looks exactly like a copy of only the metadata directory.
+    pub(super) fn without_identity(&self) -> Option<Answer> {
+        let election = &self.cluster.election;
+        let parent = |copy: usize| {
+            let folder = self.states.get(copy)?.image().log().folder()?;
+            folder.parent().filter(|_| folder.ends_with("__cluster_metadata-0"))?.parent()
+        };
+        let is_sibling =
+            |copy: usize| parent(copy).is_some() && self.voting().any(|voter| parent(voter) == parent(copy));
+        let copy =
+            self.members().map(|member| member.copy).find(|copy| self.node(*copy).is_none() && is_sibling(*copy))?;
+        // Two copies may just as well be a node and its backup.
+        let voter = election
+            .voters
+            .iter()
+            .find(|voter| self.members().count() >= election.voters.len() && !election.here.contains(voter))?;
+        let directory = election.directories.get(voter).map_or_else(String::new, |id| format!(", directory.id={id}"));
+        let words = format!("There is no meta.properties in {}, and a node cannot start without it.", self.path(copy));
+        Some(Answer::new(Severity::Warning, words).step(format!(
+            "if this is the disk of voter {voter}, recreate the file with version=1, node.id={voter}{directory} and cluster.id={}",
+            self.cluster.id.as_ref()?
+        )))
     }
 
     pub(super) fn save_all(&self) -> String {
