@@ -45,6 +45,15 @@ pub(super) fn complete(problems: &mut [Problem], image: &Image) {
             }
         }
         fill(problem, is_alone);
+        let is_identity = problem.place.file.as_ref().is_some_and(|file| file.ends_with("meta.properties"));
+        if let Some(set) =
+            image.quorum().voters().filter(|_| is_identity && own.is_none() && problem.severity == Severity::Error)
+        {
+            let ids: Vec<_> =
+                set.voters.iter().map(|voter| format!("{} for node {}", voter.directory, voter.id)).collect();
+            let what = format!("it needs its old directory.id to vote: {}", ids.join(", "));
+            problem.steps.push(Step { when: Some("if it is a voter"), what });
+        }
     }
 }
 

@@ -129,6 +129,38 @@ impl Serialize for Diagnosis {
     }
 }
 
+/// Reports a cause that several copies share only for the first. Removes and returns the causes in `repaired`
+/// directories, for which the comparison of the copies has one plan.
+pub fn merge_copies<'a>(copies: impl Iterator<Item = &'a mut Diagnosis>, repaired: &[&Path]) -> Vec<Cause> {
+    let is_same = |one: &Problem, other: &Problem| {
+        (one.code, one.severity, &one.summary) == (other.code, other.severity, &other.summary)
+            && one.steps.iter().map(|step| step.when).eq(other.steps.iter().map(|step| step.when))
+    };
+    let (mut covered, mut seen) = (Vec::new(), Vec::<&mut Cause>::new());
+    for Diagnosis { problems, .. } in copies {
+        covered.extend(problems.extract_if(.., |cause| is_repaired(&cause.problem, repaired)));
+        problems.retain(|Cause { problem, also, .. }| {
+            let first = seen.iter_mut().find(|first| is_same(&first.problem, problem) && first.also.starts_with(also));
+            let (Some(first), Some(file)) = (first, &problem.place.file) else { return true };
+            if first.problem.place != problem.place {
+                first.also.push(format!("the same in {}", file.display()));
+            }
+            false
+        });
+        seen.extend(problems);
+    }
+    covered
+}
+
+/// Whether a problem goes away when the logs or identities of these directories are repaired.
+pub fn is_repaired(problem: &Problem, repaired: &[&Path]) -> bool {
+    let file = problem.place.file.as_ref().filter(|file| repaired.iter().any(|dir| file.starts_with(dir)));
+    let is_damage = problem.evidence.is_none() && problem.severity == Severity::Error;
+    file.is_some_and(|file| {
+        is_damage && file.extension().is_some_and(|end| end == "log") || problem.code == Code::IdentityMismatch
+    })
+}
+
 fn caveat(audit: &Audit) -> Option<String> {
     let log = audit.shown().image().log();
     let has = |code| audit.read.counts().any(|(other, ..)| other == code);
@@ -343,7 +375,8 @@ impl Cause {
             }
         });
         let follows = other.because.as_ref().is_some_and(|(place, _)| *place == own.place);
-        let is_same_cut = own.code == Code::MissingEnd && matches!(other.code, Code::CutBatch | Code::ZeroTail);
+        let is_same_cut = own.code == Code::MissingEnd && matches!(other.code, Code::CutBatch | Code::ZeroTail)
+            || (own.code, own.severity, other.code) == (Code::ZeroTail, Severity::Error, Code::MissingEnd);
         let lacks_history = own.code == Code::HistoryMissing && other.kafka.is_none();
         follows || is_read && (is_kind || lacks_history || is_same_cut || is_file.is_some())
     }

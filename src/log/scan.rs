@@ -329,6 +329,10 @@ fn entry(
                     (first, last) if first == last => {
                         format!("the batch with offset {first} is damaged: its CRC is wrong")
                     }
+                    // The header itself may be what is damaged.
+                    (first, last) if first.plus(i64::from(header.count)) != last.plus(1) => {
+                        format!("the batch at offset {first} is damaged: its CRC is wrong")
+                    }
                     (first, last) => format!("the batch with offsets {first} to {last} is damaged: its CRC is wrong"),
                 },
             )

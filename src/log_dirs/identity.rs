@@ -260,7 +260,9 @@ pub(super) fn registration(
         return false;
     }
     if !Roles::of(image, node).any() {
-        if known_by_registration(image) && image.log().missing().is_none() {
+        let was_voter =
+            image.quorum().voter_history().iter().flat_map(|set| &set.voters).any(|voter| voter.id.0 == node);
+        if !was_voter && known_by_registration(image) && image.log().missing().is_none() {
             let words = format!("node {node} is not a registered broker or controller, and not a voter");
             problems.push(
                 Problem::new(Code::UnregisteredNode, at(first), words)

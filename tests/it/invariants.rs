@@ -337,3 +337,119 @@ fn the_level_is_checked_against_the_release() {
     assert_eq!(with("3.7"), ["unsupported-feature"]);
     assert_eq!(with("3.8"), [""; 0]);
 }
+
+const THREE_VOTERS: &str = "RF-11-last-election-on-one-node/stopped-in-turn";
+
+/// The exit status of `audit` for a changed copy of a cluster, and the code of each problem that it prints.
+fn audited(name: &str, change: impl Fn(&Path)) -> (bool, Vec<String>) {
+    let folder = tempfile::tempdir().unwrap();
+    copy_folder(&case(name), folder.path());
+    change(folder.path());
+    let ran = kraftlens(["audit", arg(folder.path())]);
+    let heads = ran.out.lines().filter(|line| line.starts_with("ERROR") || line.starts_with("WARN"));
+    (ran.status == 1, heads.map(|line| line.rsplit(' ').next().unwrap().to_owned()).collect())
+}
+
+#[test]
+fn a_missing_meta_properties_counts_unless_only_metadata_directories_were_copied() {
+    let remove = |node: &Path| fs::remove_file(node.join("meta.properties")).unwrap();
+    let without = |nodes: &[&str]| audited(THREE_VOTERS, |all| nodes.iter().for_each(|node| remove(&all.join(node)))).0;
+    assert!(without(&["n3"]) && !without(&["n1", "n2", "n3"]));
+    // This one has a bootstrap.checkpoint.
+    assert_eq!(codes(&changed(&samples().join("kafka-3.3.2-static/controller-3001"), remove)), ["no-identity"]);
+
+    let folder = tempfile::tempdir().unwrap();
+    let (node, file) = (folder.path().join("node"), folder.path().join("server.properties"));
+    copy_folder(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &node);
+    remove(&node);
+    for (configured, status) in [(arg(&node), 1), ("/var/lib/kafka", 0)] {
+        fs::write(&file, format!("node.id=3001\nlog.dirs={}\n", configured.replace('\\', "/"))).unwrap();
+        assert_eq!(kraftlens(["audit", arg(&node), "--server-properties", arg(&file)]).status, status);
+    }
+}
+
+#[test]
+fn a_disk_formatted_with_the_wrong_cluster_id_is_a_problem_of_the_cluster_that_expects_it() {
+    let formatted = |node: i32| {
+        audited(THREE_VOTERS, |all| {
+            fs::remove_dir_all(all.join("n3").join(METADATA)).unwrap();
+            let identity = format!("version=1\nnode.id={node}\ncluster.id=kWFjDzksQ8Ww1lUMWb1n0A\n");
+            fs::write(all.join("n3/meta.properties"), identity).unwrap();
+        })
+        .0
+    };
+    // Voter 1 is here with its own disk, and 7 is not a voter.
+    assert_eq!([3, 1, 7].map(formatted), [true, false, false]);
+    // The cluster.id of disk-c, and the duplicate directory.id of node 1003.
+    assert_eq!(audited("BR-38-identity-mismatch", |_| {}).1, ["compare", "identity-mismatch"]);
+}
+
+#[test]
+fn a_cause_that_several_copies_share_is_reported_once() {
+    let emptied = |second: &str| {
+        let (_, codes) = audited(THREE_VOTERS, |all| {
+            fs::write(all.join("n1").join(METADATA).join("quorum-state"), "").unwrap();
+            fs::write(all.join("n2").join(METADATA).join(second), "").unwrap();
+        });
+        codes.iter().filter(|code| *code == "bad-side-file").count()
+    };
+    assert_eq!(["quorum-state", "partition.metadata"].map(emptied), [1, 2]);
+    // Alone, this node would be told to start the others first, which loses two topics here.
+    let (_, codes) = audited("NB-12-an-empty-disk-beside-a-lagging-one", |all| {
+        let file = all.join("controller-1").join(METADATA).join("00000000000000000000.log");
+        let mut bytes = fs::read(&file).unwrap();
+        bytes[2000] ^= 0xff;
+        fs::write(file, bytes).unwrap();
+    });
+    assert_eq!(codes, ["compare"]);
+}
+
+/// Broker 3 was down before the shutdown. Snapshot 7785 was taken during it, and 9012 when broker 1 had left too.
+#[test]
+fn a_broker_that_was_already_down_is_found_in_a_snapshot_of_the_shutdown() {
+    let without = |files: &[&str]| {
+        changed(&samples().join("kafka-4.3.1-dynamic/controller-3001"), |node| {
+            files.iter().for_each(|file| fs::remove_file(node.join(METADATA).join(file)).unwrap());
+        })
+    };
+    let files = ["00000000000000004635.log", "00000000000000007785-0000000002.checkpoint"];
+    let found = without(&files[..1]);
+    assert_eq!((codes(&found), found.problems[0].offline), (vec!["broker-down"], 1));
+    let unknown = without(&files);
+    assert!(unknown.is_unknown && unknown.problems.is_empty());
+}
+
+#[test]
+fn nothing_follows_a_command_on_its_line() {
+    let mut commands = 0;
+    for name in [
+        "BR-25-controllers-that-block-an-upgrade",
+        "BR-27-brokers-that-are-gone",
+        "BR-54-migration-left-a-broker",
+        "NB-04-two-of-three-run-and-none-leads/node-0",
+        "NB-10-a-topic-named-like-the-metadata/node-1",
+    ] {
+        let diagnosis = diagnose(&open(&case(name)), &Parameters::default());
+        let steps = diagnosis.problems.iter().flat_map(|cause| &cause.problem.steps);
+        for (_, rest) in steps.filter_map(|step| step.what.split_once(" --bootstrap-")) {
+            assert!(!rest.contains("; ") && !rest.contains(", ") && !rest.ends_with('.'), "{name}: {rest}");
+            commands += 1;
+        }
+    }
+    assert!(commands >= 5);
+}
+
+/// KF-09: broker 21 has the disk of another broker. RF-01: a broker is down, which does not stop this node.
+#[test]
+fn verify_fails_for_intact_files_on_which_the_node_does_not_start() {
+    let status = |name| kraftlens(["verify", arg(&case(name))]).status;
+    assert_eq!(status("KF-09-disks-in-the-wrong-machines/broker-21"), 1);
+    assert_eq!(status("RF-01-cluster-that-was-stopped/one-broker-down"), 0);
+}
+
+/// BR-16: three logs without a cluster.id, each with an error.
+#[test]
+fn copies_that_cannot_be_compared_are_audited_one_by_one() {
+    let (_, codes) = audited("BR-16-broker-epoch-mismatch", |_| {});
+    assert_eq!(codes, ["broker-epoch-mismatch", "broker-epoch-mismatch", "unknown-broker"]);
+}

@@ -14,14 +14,14 @@ use super::outcome::{Answer, Failure, Outcome, complain, usage};
 use super::preflight::release;
 use super::unread::closed_words;
 use crate::audit::{Audit, Baseline, Effort, Parameters, is_of_copy};
-use crate::diagnosis::{Cause, Diagnosis, judged, look, wait_for_leader};
+use crate::diagnosis::{Cause, Diagnosis, is_repaired, judged, look, merge_copies, wait_for_leader};
 use crate::error::{Error, ErrorKind, Place, Result};
 use crate::ids::Timestamp;
 use crate::image::State;
 use crate::kafka::releases::Release;
 use crate::log::Log;
 use crate::overview::{Comparison, Kin, namesakes};
-use crate::page::{Page, Tone, test_for};
+use crate::page::{Page, Row, Tone, test_for};
 use crate::preflight::Given;
 use crate::problem::Severity;
 use crate::text::{Thousands, counted, parse_time};
@@ -137,8 +137,9 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
         let states: Vec<State> = all.iter().map(|audited| audited.audit.shown().clone()).collect();
         Comparison::of(&paths, &states, &common.options(), common.reveal, outcome.failed)
     });
-    let alone = |at| Kin { copies: vec![at], compared: None };
-    let clusters = comparison.as_ref().map_or_else(|| (0..all.len()).map(alone).collect(), Kin::of);
+    let mut clusters = comparison.as_ref().map(Kin::of).unwrap_or_default();
+    let alone: Vec<usize> = (0..all.len()).filter(|at| clusters.iter().all(|kin| !kin.copies.contains(at))).collect();
+    clusters.extend(alone.into_iter().map(|at| Kin { copies: vec![at], compared: None }));
     // Cluster problems come from the newest copy; in the others they may be out of date.
     for at in clusters.iter().flat_map(|cluster| cluster.copies.iter().skip(1)) {
         if let Some(audited) = all.get_mut(*at) {
@@ -192,8 +193,13 @@ fn page(all: &[Audited], clusters: &[Kin], comparison: Option<&Comparison>, args
         if compared.as_ref().is_some_and(|answer| answer.is_bad()) {
             diagnosis.problems.iter_mut().for_each(|cause| wait_for_leader(&mut cause.problem));
         }
-        let others: Vec<(&Audited, Diagnosis)> =
+        let mut others: Vec<(&Audited, Diagnosis)> =
             others.iter().map(|audited| (*audited, Diagnosis::of(&audited.audit))).collect();
+        let repaired = compared.iter().flat_map(|answer| &answer.repairs).filter_map(|at| all.get(*at));
+        let repaired: Vec<&Path> =
+            repaired.map(|copy| copy.audit.state.image().log().folder().unwrap_or(&copy.path)).collect();
+        let each = std::iter::once(&mut diagnosis).chain(others.iter_mut().map(|(_, own)| own));
+        let covered = if args.all { Vec::new() } else { merge_copies(each, &repaired) };
         let at_odds = compared.as_ref().and_then(|answer| Some((answer, answer.severity.filter(is_problem)?)));
         let counts = others.iter().map(|(_, own)| own.problems.len());
         let problems = counts.fold(diagnosis.problems.len(), usize::saturating_add);
@@ -205,16 +211,19 @@ fn page(all: &[Audited], clusters: &[Kin], comparison: Option<&Comparison>, args
         match (at_odds, compared) {
             (Some((answer, severity)), _) => {
                 page.gap();
-                page.finding(severity, &answer.headline, answer.rows(), "compare");
+                let rows = covered.iter().map(|Cause { problem, .. }| {
+                    Row::new(problem.code.as_str(), format!("{}: {}", problem.place, problem.summary))
+                });
+                page.finding(severity, &answer.headline, rows.chain(answer.rows()).collect(), "compare");
             }
             (None, Some(answer)) if problems == 0 => page.line(&answer.headline, None),
             (None, _) => {}
         }
-        of_copy(newest, &diagnosis, args, common, &mut page);
+        of_copy(newest, &diagnosis, &repaired, args, common, &mut page);
         for (audited, diagnosis) in others.iter().filter(|(_, own)| !own.problems.is_empty()) {
             page.gap();
             page.line(audited.path.to_string_lossy(), Tone::Quiet);
-            of_copy(audited, diagnosis, args, common, &mut page);
+            of_copy(audited, diagnosis, &repaired, args, common, &mut page);
         }
     }
     page
@@ -228,13 +237,17 @@ fn is_problem(severity: &Severity) -> bool {
 fn of_copy(
     Audited { path, audit }: &Audited,
     diagnosis: &Diagnosis,
+    repaired: &[&Path],
     args: &AuditArgs,
     common: &Common,
     page: &mut Page,
 ) {
     let (path, whole) = (path.to_string_lossy(), args.all);
     if whole {
-        for problem in judged(audit) {
+        for mut problem in judged(audit) {
+            if is_repaired(&problem, repaired) {
+                problem.steps.clear();
+            }
             page.gap();
             page.problem(&problem, audit.state.image().log().folder());
         }

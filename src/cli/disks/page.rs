@@ -49,6 +49,7 @@ pub(super) fn page(report: &Report, problems: &Problems, is_metadata: bool, othe
 /// What the log directories are compared with, and what is in them.
 fn facts(report: &Report) -> Vec<Row> {
     let mut rows = vec![match &report.copy {
+        Some(copy) if copy.offset.0 < 0 => Row::new("metadata", format!("{}, which has no records", copy.path)),
         Some(copy) => Row::new("metadata", format!("{}, up to offset {}", copy.path, copy.offset)),
         None => {
             Row::new("metadata", "none in these log directories; give a copy with --metadata PATH").toned(Tone::Notice)

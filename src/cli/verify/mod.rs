@@ -10,6 +10,7 @@ use super::json;
 use super::outcome::{Answer, Outcome, complain};
 use super::progress::Progress;
 use super::unread::closed_words;
+use crate::audit::is_of_copy;
 use crate::diagnosis::{Cause, first_problem, judge_files};
 use crate::error::Result;
 use crate::log::metadata_folders;
@@ -96,10 +97,11 @@ pub(crate) fn run(args: &VerifyArgs, common: &Common, console: &mut Console<'_>)
     }
     let worst = |verified: &Verified| verified.problems.iter().map(|problem| problem.severity).max();
     all.sort_by_key(|verified| std::cmp::Reverse(worst(verified)));
-    for Verified { report, problems, .. } in &all {
+    for Verified { report, problems, other, .. } in &all {
+        let other = other.iter().map(|cause| &cause.problem).filter(|p| p.severity == Severity::Error && is_of_copy(p));
         outcome.problems.extend(report.problems.clone());
-        outcome.negative |=
-            args.fail_on.any(&report.problems) || problems.iter().any(|problem| args.fail_on.counts(problem.severity));
+        outcome.negative |= args.fail_on.any(&report.problems)
+            || problems.iter().chain(other).any(|problem| args.fail_on.counts(problem.severity));
     }
     if args.format == VerifyFormat::Json {
         json::print(&Document::of(&all), console)?;

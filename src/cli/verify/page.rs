@@ -39,9 +39,12 @@ fn list(problems: &[Problem], report: &Report, page: &mut Page) {
     let mut shown: BTreeMap<(Code, Severity), u64> = BTreeMap::new();
     // A damaged snapshot is one problem with one fix, however much is wrong in it.
     let mut damaged = BTreeSet::new();
+    let is_cut = problems.iter().any(|problem| problem.code == Code::MissingEnd);
     for problem in problems {
         let snapshot = problem.place.file.as_ref().filter(|file| FileKind::of_finished_checkpoint(file).is_some());
-        if snapshot.is_some_and(|file| damaged.contains(file)) {
+        if snapshot.is_some_and(|file| damaged.contains(file))
+            || is_cut && (problem.code, problem.severity) == (Code::CutBatch, Severity::Warning)
+        {
             continue;
         }
         damaged.extend(snapshot.filter(|_| problem.severity == Severity::Error && problem.code.is_damage()));
