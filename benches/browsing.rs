@@ -58,7 +58,7 @@ fn main() {
     let state = Arc::new(stop.state.clone());
     let tree = Tree::new(&state, Secrets::Masked);
     measure("complete a topic at the prompt", || tree.matching(&Node::TopicsBy(TopicsBy::Name), "team-07", 1000));
-    measure("first frame, then the whole diagnosis", || Rehearsal::new(Arc::clone(&state)).press(""));
+    measure("first frame and the whole diagnosis", || Rehearsal::new(Arc::clone(&state)).press(""));
     let mut browser = Rehearsal::through_time(timeline, stop);
     browser.press(":partitions<Enter>");
     for filter in [
@@ -77,9 +77,10 @@ fn main() {
     }
     for (name, there, back) in [
         ("down and up", "j", "k"),
-        ("sort by leader", "sjj<Enter>", "s<Enter>"),
         ("the records of the log", "7", ":partitions<Enter>"),
         ("a step back and on", "K", "J"),
+        // Last, or every step would sort again.
+        ("sort twice", "sjj<Enter>", "s<Enter>"),
     ] {
         measure(name, || {
             browser.press(there);

@@ -73,7 +73,8 @@ impl Browser {
     /// Starts diagnosing the current state.
     fn judge(&mut self, must: bool) {
         let (state, is_end) = (self.world.state.clone(), self.world.here.is_end);
-        let work = self.world.work.later();
+        // Deferred work starts only with the next event, and none may come.
+        let work = if must { self.world.work.clone() } else { self.world.work.later() };
         self.looking_back = None;
         self.judging = Some(work.start(move |watch| Judged::of(&state, is_end, must, watch)));
     }
@@ -478,8 +479,12 @@ impl Browser {
             let judged = Arc::new(judged);
             self.world.judged = Some(Arc::clone(&judged));
             let log = Arc::clone(self.world.state.image().log());
-            self.looking_back =
-                judged.has_problems().then(|| self.world.work.start(move |watch| judged.looking_back(&log, watch)));
+            // A large state is shown first and audited after that.
+            if !judged.is_audited && !self.time.is_shown {
+                self.judge(true);
+            } else if judged.has_problems() {
+                self.looking_back = Some(self.world.work.start(move |watch| judged.looking_back(&log, watch)));
+            }
         }
         if let Some(judged) = answer(&mut self.looking_back) {
             self.world.judged = Some(Arc::new(judged));

@@ -21,6 +21,8 @@ pub(super) struct Judged {
     diagnosis: Diagnosis,
     /// Whether an earlier healthy state was found.
     was_healthy: bool,
+    /// Whether the audit ran; the first look at a large state leaves it out.
+    pub(super) is_audited: bool,
 }
 
 impl Judged {
@@ -40,7 +42,13 @@ impl Judged {
         let extras = Extras { warnings: &warnings, lines: 12, ..Extras::default() };
         let overview =
             page(log.path(), &[Copy::Furthest(&report)], &[Kin { copies: vec![0], compared: None }], &extras);
-        Some(Self { lacks_records: !warnings.is_empty(), overview, diagnosis: report.diagnosis, was_healthy: false })
+        Some(Self {
+            lacks_records: !warnings.is_empty(),
+            overview,
+            diagnosis: report.diagnosis,
+            is_audited,
+            was_healthy: false,
+        })
     }
 
     /// Whether anything is wrong.
