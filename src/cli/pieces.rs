@@ -23,39 +23,21 @@ pub(crate) fn in_order<T: Send>(
     const MOST_PIECES: usize = 16;
     let at_once = rayon::current_num_threads().saturating_mul(4).min(MOST_PIECES);
     let size = rows.len().div_ceil(at_once).clamp(1, MOST_ROWS);
-    let round = |first: usize| {
+    for first in rows.clone().step_by(size.saturating_mul(at_once)) {
         let starts = (first..rows.end).step_by(size).take(at_once).collect::<Vec<_>>();
         let pieces = starts.into_par_iter().map(|from| {
             let end = from.saturating_add(size).min(rows.end);
             let (piece, stopped) = make(from..end);
             (piece, stopped.clamp(from.saturating_add(1), end), end)
         });
-        pieces.collect::<Vec<_>>()
-    };
-    let mut pieces = round(rows.start);
-    while let Some(&(_, _, next)) = pieces.last() {
-        let print_all = || {
-            pieces.into_iter().try_for_each(|(piece, stopped, end)| {
-                print(piece, stopped)?;
-                if stopped < end { in_order(stopped..end, make, print) } else { Ok(()) }
-            })
-        };
-        pieces = while_printing(print_all, || round(next))?;
+        for (piece, stopped, end) in pieces.collect::<Vec<_>>() {
+            print(piece, stopped)?;
+            if stopped < end {
+                in_order(stopped..end, make, print)?;
+            }
+        }
     }
     Ok(())
-}
-
-/// Runs `make` on other threads while this one prints, since writing to a pipe can block.
-pub(crate) fn while_printing<T: Send>(
-    print: impl FnOnce() -> io::Result<()>,
-    make: impl FnOnce() -> Vec<T> + Send,
-) -> io::Result<Vec<T>> {
-    let mut made = Vec::new();
-    rayon::in_place_scope(|scope| {
-        scope.spawn(|_| made = make());
-        print()
-    })?;
-    Ok(made)
 }
 
 #[cfg(test)]

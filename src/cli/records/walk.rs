@@ -3,7 +3,6 @@
 
 use super::jsonl::Repeats;
 use super::select::Selection;
-use crate::cli::pieces::while_printing;
 use crate::error::Place;
 use crate::ids::{Offset, Timestamp};
 use crate::image::Image;
@@ -427,4 +426,17 @@ impl Told {
             self.parts.push(Part::Lines(lines));
         }
     }
+}
+
+/// Runs `make` on other threads while this one prints, since writing to a pipe can block.
+fn while_printing<T: Send>(
+    print: impl FnOnce() -> io::Result<()>,
+    make: impl FnOnce() -> Vec<T> + Send,
+) -> io::Result<Vec<T>> {
+    let mut made = Vec::new();
+    rayon::in_place_scope(|scope| {
+        scope.spawn(|_| made = make());
+        print()
+    })?;
+    Ok(made)
 }
