@@ -78,7 +78,7 @@ pub(crate) struct Report {
 pub(crate) struct Reading {
     /// The last offset that `--at` lets in, when it was given.
     pub(crate) asked_up_to: Option<Offset>,
-    /// What is applied where bytes are damaged: `checked`, `untrusted`, `asKafka`.
+    /// What is applied where bytes are damaged: `checked`, `untrusted`, `as-kafka`.
     trust: &'static str,
     /// What that comes to, in words, when it is not `checked`.
     pub(crate) note: Option<String>,
@@ -201,7 +201,7 @@ impl Report {
                 trust: match log.trust() {
                     Trust::Checked => "checked",
                     Trust::Untrusted => "untrusted",
-                    Trust::AsKafka => "asKafka",
+                    Trust::AsKafka => "as-kafka",
                 },
                 note: log.trust_words(),
             },

@@ -400,6 +400,12 @@ fn a_cause_that_several_copies_share_is_reported_once() {
         let mut bytes = fs::read(&file).unwrap();
         bytes[2000] ^= 0xff;
         fs::write(file, bytes).unwrap();
+        let steps = |path: &Path| {
+            let json: serde_json::Value =
+                serde_json::from_str(&kraftlens(["audit", arg(path), "-o", "json"]).out).unwrap();
+            json["copies"][0]["problems"][0]["steps"].as_array().unwrap().len()
+        };
+        assert!(steps(all) == 1 && steps(&all.join("controller-1")) > 1);
     });
     assert_eq!(codes, ["compare"]);
 }
@@ -452,4 +458,15 @@ fn verify_fails_for_intact_files_on_which_the_node_does_not_start() {
 fn copies_that_cannot_be_compared_are_audited_one_by_one() {
     let (_, codes) = audited("BR-16-broker-epoch-mismatch", |_| {});
     assert_eq!(codes, ["broker-epoch-mismatch", "broker-epoch-mismatch", "unknown-broker"]);
+}
+
+#[test]
+fn info_diagnoses_a_large_cluster_too() {
+    let folder = tempfile::tempdir().unwrap();
+    let padding = crate::made::config(2, "t", "padding", Some(&"x".repeat(32_000)));
+    let mut records = crate::made::cluster();
+    records.extend(vec![padding; (kraftlens::audit::Effort::MOST / 32_000) as usize + 1]);
+    records.push(crate::made::partition(crate::made::T, 7, &[1, 1]));
+    crate::made::write(folder.path(), &records);
+    assert!(kraftlens(["info", arg(folder.path()), "-o", "json"]).out.contains("\"broken-partition\""));
 }

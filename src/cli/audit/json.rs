@@ -5,7 +5,7 @@ use crate::audit::Audit;
 use crate::cli::console::Console;
 use crate::cli::json;
 use crate::cli::outcome::Failure;
-use crate::diagnosis::{Diagnosis, Situation, judged};
+use crate::diagnosis::{Diagnosis, Situation};
 use crate::overview::{Comparison, Subject};
 use crate::problem::{Count, Problem};
 use serde::Serialize;
@@ -54,7 +54,7 @@ impl Copy {
             situation: diagnosis.situation,
             counts: audit.counts(),
             accepted: audit.accepted,
-            problems: judged(audit),
+            problems: audited.problems(),
         }
     }
 }

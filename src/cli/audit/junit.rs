@@ -3,7 +3,6 @@
 use super::Audited;
 use crate::audit::{Parameters, RULES};
 use crate::cli::fail_on::FailOn;
-use crate::diagnosis::judged;
 use crate::problem::{Code, Problem};
 use std::collections::BTreeSet;
 use std::fmt::{self, Write as _};
@@ -15,7 +14,7 @@ pub(super) fn write(all: &[Audited], parameters: &Parameters, fail_on: FailOn, o
     writeln!(out, r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;
     writeln!(out, r#"<testsuites name="kraftlens audit">"#)?;
     for audited in all {
-        let problems = judged(&audited.audit);
+        let problems = audited.problems();
         let read: BTreeSet<Code> = audited.audit.read.counts().map(|count| count.0).collect();
         let (mut cases, mut tests, mut failures) = (String::new(), 0u64, 0u64);
         for code in read.into_iter().chain(rules.iter().copied()) {

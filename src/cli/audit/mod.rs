@@ -23,7 +23,7 @@ use crate::log::Log;
 use crate::overview::{Comparison, Kin, namesakes};
 use crate::page::{Page, Row, Tone, test_for};
 use crate::preflight::Given;
-use crate::problem::Severity;
+use crate::problem::{Problem, Severity, Step};
 use crate::text::{Thousands, counted, parse_time};
 use clap::{Args, ValueEnum};
 use std::collections::BTreeSet;
@@ -105,6 +105,21 @@ enum AuditFormat {
 struct Audited {
     path: PathBuf,
     audit: Audit,
+    /// Whether the comparison of the copies has a plan to repair this one.
+    has_plan: bool,
+}
+
+impl Audited {
+    /// Its problems. Steps that are right for a copy alone can lose what only that copy has, so the plan replaces them.
+    fn problems(&self) -> Vec<Problem> {
+        let mut all = judged(&self.audit);
+        let folder = self.audit.state.image().log().folder().unwrap_or(&self.path);
+        for problem in all.iter_mut().filter(|problem| self.has_plan && is_repaired(problem, &[folder])) {
+            let what = "Start no node yet. Follow the steps of `kraftlens compare` for these copies.".to_owned();
+            problem.steps = vec![Step { when: None, what }];
+        }
+        all
+    }
 }
 
 pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) -> Answer {
@@ -115,7 +130,7 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
         Ok(log) => {
             let audit = look(&log, &parameters, Effort::Full, &());
             audit.iter().for_each(|audit| common.warnings.add(audit.shown()));
-            all.extend(audit.map(|audit| Audited { path: path.to_owned(), audit }));
+            all.extend(audit.map(|audit| Audited { path: path.to_owned(), audit, has_plan: false }));
         }
         Err(error) => {
             complain(&error, console.err);
@@ -145,6 +160,9 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
         if let Some(audited) = all.get_mut(*at) {
             audited.audit.ruled.retain(is_of_copy);
         }
+    }
+    for (at, audited) in all.iter_mut().enumerate() {
+        audited.has_plan = clusters.iter().flat_map(|kin| &kin.compared).any(|answer| answer.repairs.contains(&at));
     }
     if let Some(path) = &args.write_baseline {
         let baseline = Baseline::of(all.iter().map(|audited| &audited.audit)).to_json()?;
@@ -219,11 +237,11 @@ fn page(all: &[Audited], clusters: &[Kin], comparison: Option<&Comparison>, args
             (None, Some(answer)) if problems == 0 => page.line(&answer.headline, None),
             (None, _) => {}
         }
-        of_copy(newest, &diagnosis, &repaired, args, common, &mut page);
+        of_copy(newest, &diagnosis, args, common, &mut page);
         for (audited, diagnosis) in others.iter().filter(|(_, own)| !own.problems.is_empty()) {
             page.gap();
             page.line(audited.path.to_string_lossy(), Tone::Quiet);
-            of_copy(audited, diagnosis, &repaired, args, common, &mut page);
+            of_copy(audited, diagnosis, args, common, &mut page);
         }
     }
     page
@@ -235,19 +253,15 @@ fn is_problem(severity: &Severity) -> bool {
 
 /// Adds the problems of one copy.
 fn of_copy(
-    Audited { path, audit }: &Audited,
+    audited @ Audited { path, audit, .. }: &Audited,
     diagnosis: &Diagnosis,
-    repaired: &[&Path],
     args: &AuditArgs,
     common: &Common,
     page: &mut Page,
 ) {
     let (path, whole) = (path.to_string_lossy(), args.all);
     if whole {
-        for mut problem in judged(audit) {
-            if is_repaired(&problem, repaired) {
-                problem.steps.clear();
-            }
+        for problem in audited.problems() {
             page.gap();
             page.problem(&problem, audit.state.image().log().folder());
         }

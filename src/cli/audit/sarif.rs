@@ -5,7 +5,6 @@
 
 use super::Audited;
 use crate::audit::rule;
-use crate::diagnosis::judged;
 use crate::error::Place;
 use crate::problem::{Code, Problem, Severity, Witness};
 use serde::Serialize;
@@ -121,7 +120,7 @@ pub(super) fn write(all: &[Audited], out: &mut dyn Write) -> io::Result<()> {
 
 impl Run {
     fn of(audited: &Audited) -> Self {
-        let problems = judged(&audited.audit);
+        let problems = audited.problems();
         let codes: BTreeSet<Code> = problems.iter().map(|problem| problem.code).collect();
         Self {
             tool: Tool {

@@ -295,7 +295,7 @@ fn strings_that_are_no_utf_8_are_told() {
     let report = folder.report();
     codes(&report, &[(Severity::Warning, Code::BadUtf8)]);
     let said = &report.problems.kept()[0].summary;
-    assert!(said.contains("TopicRecord") && has_facts(&said, &["byte 3", "value"]), "{said}");
+    assert!(said.contains("TopicRecord") && has_facts(said, &["byte 3", "value"]), "{said}");
 }
 
 /// Encodings that Kafka reads and does not write.
