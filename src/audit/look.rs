@@ -5,7 +5,7 @@ use crate::error::Place;
 use crate::image::{Progress, State};
 use crate::kafka::levels;
 use crate::log::{Base, Batch, Log};
-use crate::problem::{Code, Problem, Severity};
+use crate::problem::{Code, Problem, Problems, Severity};
 use crate::text::listed;
 use crate::verify::{check_epochs, check_filled};
 use std::sync::Arc;
@@ -46,7 +46,7 @@ pub fn look(log: &Arc<Log>, parameters: &Parameters, effort: Effort, progress: &
     let mut beside = None;
     if let Some(earliest) = earliest(log).filter(|earliest| effort.takes(earliest)) {
         let mut found = audit_with_progress(&earliest, parameters, progress)?;
-        if !found.state.problems().is_damaged() {
+        if !has_damaged_records(found.state.problems()) {
             let mut start = State::read(Arc::clone(log));
             start.add_problems(check_epochs(&start));
             match Start::of(&found.state, &start) {
@@ -81,14 +81,20 @@ fn loads(state: &State) -> Option<(usize, usize)> {
     (loaded < all).then_some((loaded, all))
 }
 
+/// Whether the log or a snapshot is damaged. The small files beside them do not affect the history.
+fn has_damaged_records(problems: &Problems) -> bool {
+    let errors = problems.counts().filter(|(_, severity, _)| *severity == Severity::Error);
+    errors.map(|(code, ..)| code).any(|code| code.is_damage() && !matches!(code, Code::NoIdentity | Code::BadSideFile))
+}
+
 /// Reopens the log from an earlier snapshot or from its beginning, if that part is undamaged.
 fn earliest(log: &Log) -> Option<Arc<Log>> {
-    if log.folder().is_none() || log.is_earliest() || log.problems().is_damaged() {
+    if log.folder().is_none() || log.is_earliest() || has_damaged_records(log.problems()) {
         return None;
     }
     let base = |log: &Log| log.checkpoint().map(|file| Arc::clone(file.path()));
     let earliest = log.again(log.until(), Base::Earliest).ok()?;
-    (base(&earliest) != base(log) && !earliest.problems().is_damaged()).then(|| Arc::new(earliest))
+    (base(&earliest) != base(log) && !has_damaged_records(earliest.problems())).then(|| Arc::new(earliest))
 }
 
 /// How the state that a node starts with compares to a replay of its log.

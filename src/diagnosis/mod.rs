@@ -19,7 +19,7 @@ use crate::ids::{Offset, Timestamp};
 use crate::image::Image;
 use crate::kafka::levels;
 use crate::log::{FileKind, Log};
-use crate::problem::{Code, Consequence, Problem, Problems, Severity, Step};
+use crate::problem::{Code, Consequence, Lost, Problem, Problems, Severity, Step};
 use crate::source::RecordRef;
 use crate::text::{Thousands, counted};
 use crate::verify::{Does, hindrances};
@@ -297,6 +297,18 @@ fn at_start(mut all: Vec<Problem>, log: &Log, found: &Problems) -> Vec<Problem> 
         problem.severity = Severity::Error;
         problem.kafka = Some(step.words.clone());
         problem.lost = problem.lost.take().or_else(|| step.lost.clone());
+        // Damage that spans several batches hides the rest of the segment, which then looks like a missing end.
+        if matches!(problem.code, Code::CrcMismatch | Code::NotABatch) {
+            let last = |lost: &Option<Lost>| Some(lost.as_ref()?.offsets?.1);
+            let is_hidden = |other: &&mut Problem| match other.code {
+                Code::NotABatch => other.place.file == problem.place.file,
+                Code::MissingEnd => last(&other.lost).is_some_and(|end| Some(end) <= last(&step.lost)),
+                _ => false,
+            };
+            for other in all.iter_mut().filter(is_hidden) {
+                other.because = Some((problem.place.clone(), problem.summary.clone()));
+            }
+        }
         first.push(problem);
     }
     first.extend(all);

@@ -328,8 +328,8 @@ fn unusable(file: &MetaProperties) -> Problems {
 }
 
 /// What to do without a readable `meta.properties`.
-const IDENTITY: &str = "recreate meta.properties with version=1, and take node.id, cluster.id and directory.id from \
-     the node's registration and other log directories";
+const IDENTITY: &str = "recreate meta.properties with version=1, this node's node.id, the cluster.id of another node, \
+     and the directory.id from its registration or the voter set";
 
 /// The message for an empty side file.
 pub(crate) const EMPTY: &str = "it is empty (0 bytes)";

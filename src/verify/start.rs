@@ -187,13 +187,10 @@ fn cut(log: &Log, problems: &Problems, steps: &mut Vec<Step>) -> (Option<Offset>
     let begin = left.map(|l| l.0).or(cut.place.offset);
     // Records covered by a snapshot are not lost.
     let kept = latest_checkpoint(log).map_or(Offset(0), |(_, end, _)| end);
-    let lost = begin.map(|begin| begin.max(kept)).zip(all.map(|a| a.0)).filter(|(from, end)| from < end);
     // Batches found only by scanning damaged bytes are lost too.
-    let found = found(log, problems);
-    let lost = match (lost, found) {
-        (Some((from, end)), Some(found)) => Some((from, end.max(found.1))),
-        (lost, found) => lost.or(found),
-    };
+    let (first, end) = found(log, problems).unzip();
+    let lost =
+        begin.or(first).map(|begin| begin.max(kept)).zip(all.map(|a| a.0).max(end)).filter(|(from, end)| from < end);
     let lost = lost.map(|(from, end)| Lost {
         records: u64::try_from(end.0.saturating_sub(from.0)).ok(),
         offsets: Some((from, end.plus(-1))),

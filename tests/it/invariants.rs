@@ -470,3 +470,22 @@ fn info_diagnoses_a_large_cluster_too() {
     crate::made::write(folder.path(), &records);
     assert!(kraftlens(["info", arg(folder.path()), "-o", "json"]).out.contains("\"broken-partition\""));
 }
+
+#[test]
+fn a_zeroed_page_is_one_problem_that_loses_everything_from_its_first_batch() {
+    let diagnosis = changed(&case("restarts/kafka-4.4.0/k2"), |node| {
+        let file = node.join(METADATA).join("00000000000000000000.log");
+        let mut bytes = fs::read(&file).unwrap();
+        bytes[8192..12288].fill(0);
+        fs::write(file, bytes).unwrap();
+    });
+    assert_eq!(codes(&diagnosis), ["crc-mismatch"]);
+    let problem = &diagnosis.problems[0].problem;
+    assert_eq!(problem.lost.as_ref().and_then(|lost| lost.offsets).map(|(first, _)| first), problem.place.offset);
+}
+
+#[test]
+fn a_missing_identity_does_not_change_how_the_cluster_is_judged() {
+    let remove = |node: &Path| fs::remove_file(node.join("meta.properties")).unwrap();
+    assert_eq!(codes(&changed(&case("restarts/kafka-3.5.2/k3"), remove)), ["no-identity"]);
+}

@@ -252,7 +252,8 @@ fn what_is_found_behind_a_hole_goes_with_a_cut() {
     let report = folder.report();
     codes(&report, &[(ERROR, Code::NotABatch)]);
     let lost = report.at_start[0].lost.as_ref().unwrap();
-    assert_eq!(lost.offsets, Some((Offset(3), Offset(3))));
+    // Both topics: the log ends before the damaged batch.
+    assert_eq!(lost.offsets, Some((Offset(2), Offset(3))));
 }
 
 #[test]

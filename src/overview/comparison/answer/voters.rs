@@ -61,7 +61,7 @@ impl Names<'_> {
             self.node(one)?
         );
         Some(Answer::new(Severity::Warning, words).step(format!(
-            "start only one of them; if the other is to be node {absent}, give it that node's meta.properties"
+            "start only one of them, and look for the disk of node {absent}: a clone lacks its records and partitions"
         )))
     }
 
