@@ -5,7 +5,7 @@
 //!     cargo bench --bench commands -- OTHER        # beside another build of kraftlens
 //!     cargo bench --bench commands -- --count      # instructions, compared with those in instructions.txt
 //!
-//! Output is read from a pipe and dropped.
+//! Output is read from a pipe and dropped, unless a line says otherwise.
 
 #![allow(missing_docs, clippy::panic, clippy::unwrap_used, reason = "a bench that cannot go on has failed")]
 
@@ -52,9 +52,11 @@ fn main() -> ExitCode {
     let with_kafka = arguments.iter().any(|word| word == "--kafka");
     let other = arguments.iter().find(|word| !word.starts_with("--"));
     let snapshot = write_snapshot(&folder.path().join("large"), TOPICS, with_kafka);
-    let kafka = with_kafka.then(|| (kafka_replay(&snapshot), run(KAFKA, &snapshot, &["dump", "PATH"])));
-    if let Some((replay, dump)) = kafka {
-        println!("Kafka: replay {replay:.2} s, kafka-dump-log {dump:.2} s");
+    let replay = || median_of(|| kafka_replay(&snapshot));
+    let kafka = with_kafka.then(|| (replay(), run(KAFKA, &snapshot, &["dump", "PATH"])));
+    let to_null = with_kafka.then(|| run_to(Stdio::null(), KAFKA, &snapshot, &["dump", "PATH"]));
+    if let Some(((replay, dump), to_null)) = kafka.zip(to_null) {
+        println!("Kafka: replay {replay:.2} s, kafka-dump-log {dump:.2} s, or {to_null:.2} s to /dev/null");
     }
     let read = median(OURS, &snapshot, READ);
     println!("{:36} {:>8} {:>8} {:>8} {:>8}", "", "seconds", "reads", "x Kafka", "x other");
@@ -68,14 +70,23 @@ fn main() -> ExitCode {
         let times = |theirs: Option<f64>| theirs.map_or_else(String::new, |theirs| format!("{:.1}", theirs / ours));
         let other = other.map(|other| run(other, &snapshot, command));
         println!("{:36} {ours:8.2} {:8.1} {:>8} {:>8}", command.join(" "), ours / read, times(kafka), times(other));
+        if command.contains(&"-o") {
+            let ours = median_of(|| run_to(Stdio::null(), OURS, &snapshot, command));
+            let times = to_null.map_or_else(String::new, |theirs| format!("{:.1}", theirs / ours));
+            println!("{:36} {ours:8.2} {:8.1} {times:>8}", "  > /dev/null", ours / read);
+        }
     }
 
     let (directory, state) = (snapshot.parent().unwrap(), Log::open(&snapshot, &Options::default()).unwrap());
     let topics: Vec<_> = State::read(state.into()).image().topics().iter().map(|topic| topic.id()).collect();
-    large::changes(directory, &topics, PARTITIONS);
-    let (read, changed) = (median(OURS, &snapshot, READ), median(OURS, directory, READ));
-    println!("every partition changed: {changed:.2} s; a change costs {:.1} partition records", changed / read - 1.0);
-    println!("memory beside the files: {} MiB, after the changes {} MiB", memory(&snapshot), memory(directory));
+    println!("memory beside the files: {} MiB", memory(&snapshot));
+    for times in [1, 3] {
+        large::changes(directory, &topics, PARTITIONS, times);
+        let (read, changed) = (median(OURS, &snapshot, READ), median(OURS, directory, READ));
+        let (each, info) = ((changed / read - 1.0) / f64::from(times), median(OURS, directory, &["info", "PATH"]));
+        print!("every partition changed {times} x: {changed:.2} s, info {info:.2} s, {} MiB; ", memory(directory));
+        println!("a change costs {each:.1} partition records");
+    }
     for topics in [TOPICS / 10, TOPICS, TOPICS * 4] {
         let directory = folder.path().join(topics.to_string());
         let path = if topics == TOPICS { snapshot.clone() } else { write_snapshot(&directory, topics, with_kafka) };
@@ -109,17 +120,24 @@ fn kafka_replay(snapshot: &Path) -> f64 {
 }
 
 fn median(program: &str, path: &Path, command: &[&str]) -> f64 {
-    let mut times = [(); 5].map(|()| run(program, path, command));
+    median_of(|| run(program, path, command))
+}
+
+fn median_of(run: impl Fn() -> f64) -> f64 {
+    let mut times = [(); 5].map(|()| run());
     times.sort_by(f64::total_cmp);
     times[2]
 }
 
 /// Seconds on the clock.
 fn run(program: &str, path: &Path, command: &[&str]) -> f64 {
+    run_to(Stdio::piped(), program, path, command)
+}
+
+fn run_to(out: Stdio, program: &str, path: &Path, command: &[&str]) -> f64 {
     let (mut buffer, began) = (vec![0; 1 << 17], Instant::now());
-    let mut child =
-        with_path(Command::new(program), path, command).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
-    while child.stdout.as_mut().unwrap().read(&mut buffer).unwrap() > 0 {}
+    let mut child = with_path(Command::new(program), path, command).stdout(out).stderr(Stdio::null()).spawn().unwrap();
+    while child.stdout.as_mut().is_some_and(|pipe| pipe.read(&mut buffer).unwrap() > 0) {}
     assert!(matches!(child.wait().unwrap().code(), Some(0 | 1)), "{program} {command:?} failed");
     began.elapsed().as_secs_f64()
 }

@@ -32,24 +32,27 @@ pub struct BufferId(u32);
 /// A record: its buffer and the byte where its frame begins. The file, the offset, the epoch and the
 /// time all follow from it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct RecordRef(u64);
+// Stored plus one, which leaves zero for the tag of an enum around it.
+pub struct RecordRef(std::num::NonZeroU64);
 
 impl RecordRef {
     const POSITION_BITS: u32 = 40;
 
-    /// Returns `None` unless the buffer id is below 2^24 and the position below 2^40.
+    /// Returns `None` unless the buffer id is below 2^24 and the position below 2^40 - 1.
+    #[inline]
     pub fn new(buffer: BufferId, position: Position) -> Option<Self> {
-        (position.0 >> Self::POSITION_BITS == 0 && buffer.0 >> 24 == 0)
-            .then_some(Self(u64::from(buffer.0) << Self::POSITION_BITS | position.0))
+        let fits = position.0 < (1 << Self::POSITION_BITS) - 1 && buffer.0 >> 24 == 0;
+        let bits = u64::from(buffer.0) << Self::POSITION_BITS | position.0;
+        std::num::NonZeroU64::MIN.checked_add(bits).filter(|_| fits).map(Self)
     }
 
     pub fn buffer(self) -> BufferId {
-        BufferId((self.0 >> Self::POSITION_BITS) as u32)
+        BufferId((self.0.get().wrapping_sub(1) >> Self::POSITION_BITS) as u32)
     }
 
     /// The byte in the buffer.
     pub fn position(self) -> Position {
-        Position(self.0 & ((1 << Self::POSITION_BITS) - 1))
+        Position(self.0.get().wrapping_sub(1) & ((1 << Self::POSITION_BITS) - 1))
     }
 }
 
@@ -180,6 +183,7 @@ impl Source {
     }
 
     /// The bytes of a buffer; empty for an unknown id.
+    #[inline]
     pub fn bytes(&self, buffer: BufferId) -> &[u8] {
         let buffer = self.buffers.get(buffer.0 as usize);
         buffer.map_or(&[], |buffer| &buffer.bytes)
@@ -277,7 +281,7 @@ mod tests {
     #[test]
     fn a_record_ref_is_eight_bytes_and_keeps_both_parts() {
         assert_eq!(size_of::<RecordRef>(), 8);
-        let end = Position((1 << 40) - 1);
+        let end = Position((1 << 40) - 2);
         let r = RecordRef::new(BufferId(0x00ff_ffff), end).unwrap();
         assert_eq!((r.buffer(), r.position()), (BufferId(0x00ff_ffff), end));
         assert_eq!(RecordRef::new(BufferId(0), Position(1 << 40)), None);

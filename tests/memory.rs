@@ -46,7 +46,7 @@ fn a_partition_that_changed_takes_no_more() {
     let folder = tempfile::tempdir().unwrap();
     let (topics, partitions) = (3_500, 20);
     large::checkpoint(folder.path(), topics, partitions);
-    large::changes(folder.path(), &Vec::from_iter((0..topics).map(large::topic_id)), partitions);
+    large::changes(folder.path(), &Vec::from_iter((0..topics).map(large::topic_id)), partitions, 3);
     let log = Arc::new(Log::open(folder.path(), &Options::default()).unwrap());
     let before = HEAP.current_usage();
     let state = State::read(log);

@@ -3,6 +3,7 @@
 use super::{ConfigSource, EffectiveConfigs};
 use crate::image::{Configs, Image, Partition, Resource, Topic};
 use crate::kafka::codes::ConfigResourceType;
+use rayon::prelude::*;
 use serde::Serialize;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
@@ -49,7 +50,9 @@ impl<'a> MinIsr<'a> {
                 _ => {}
             }
         }
-        Self { image, of_topics, of_leaders, otherwise: of_leader(-1) }
+        let otherwise = of_leader(-1);
+        of_leaders.retain(|_, own| *own != otherwise);
+        Self { image, of_topics, of_leaders, otherwise }
     }
 
     /// The topic's own override, if any.
@@ -64,6 +67,7 @@ impl<'a> MinIsr<'a> {
     }
 
     /// Returns the effective value and its source, given the topic's override and the partition's leader.
+    #[inline]
     pub fn resolve(&self, of_topic: Option<i32>, leader: i32) -> (i32, ConfigSource) {
         match of_topic {
             Some(value) => (value, ConfigSource::Topic),
@@ -117,31 +121,42 @@ impl PartitionCounts {
         let min_isr = MinIsr::of(image);
         let live: HashSet<i32, foldhash::fast::RandomState> =
             image.cluster().brokers().values().filter(|broker| !broker.fenced).map(|broker| broker.id).collect();
-        let mut counts = Self::default();
-        for topic in image.topics().iter() {
+        let topics: Vec<_> = image.topics().iter().collect();
+        let count = |mut counts: Self, topic: &Arc<Topic>| {
             let of_topic = min_isr.of_topic(topic);
             for partition in topic.partitions() {
                 let leader = partition.leader().0;
                 let (min, source) = min_isr.resolve(of_topic, leader);
                 let isr = i32::try_from(partition.isr_count()).unwrap_or(i32::MAX);
                 let offline = partition.is_offline();
-                for (holds, count) in [
-                    (true, &mut counts.partitions),
-                    (offline, &mut counts.offline),
-                    (!offline && !live.contains(&leader), &mut counts.leader_not_live),
-                    (partition.is_under_replicated(), &mut counts.under_replicated),
-                    (offline || isr < min, &mut counts.under_min_isr),
-                    (isr == min, &mut counts.at_min_isr),
-                    (!partition.has_preferred_leader(), &mut counts.not_preferred_leader),
-                    (partition.is_reassigning(), &mut counts.reassigning),
-                    (partition.is_recovering(), &mut counts.recovering),
-                    (partition.has_elr(), &mut counts.with_elr),
-                    (true, counts.min_isr_sources.entry(source).or_default()),
-                ] {
-                    *count = count.saturating_add(u64::from(holds));
-                }
+                counts.leader_not_live += u64::from(!offline && !live.contains(&leader));
+                counts.under_min_isr += u64::from(offline || isr < min);
+                counts.at_min_isr += u64::from(isr == min);
+                counts.not_preferred_leader += u64::from(!partition.has_preferred_leader());
+                counts.recovering += u64::from(partition.is_recovering());
+                counts.with_elr += u64::from(partition.has_elr());
+                *counts.min_isr_sources.entry(source).or_default() += 1;
             }
+            counts
+        };
+        let parts: Vec<_> = topics.into_par_iter().with_min_len(1 << 10).fold(Self::default, count).collect();
+        let mut min_isr_sources = BTreeMap::new();
+        for (source, count) in parts.iter().flat_map(|part| &part.min_isr_sources) {
+            *min_isr_sources.entry(*source).or_default() += count;
         }
-        counts
+        let (sums, sum) = (image.topics().sums(), |count: fn(&Self) -> u64| parts.iter().map(count).sum());
+        Self {
+            partitions: sums.all as u64,
+            offline: sums.offline as u64,
+            under_replicated: sums.under_replicated as u64,
+            reassigning: sums.reassigning as u64,
+            leader_not_live: sum(|part| part.leader_not_live),
+            under_min_isr: sum(|part| part.under_min_isr),
+            at_min_isr: sum(|part| part.at_min_isr),
+            not_preferred_leader: sum(|part| part.not_preferred_leader),
+            recovering: sum(|part| part.recovering),
+            with_elr: sum(|part| part.with_elr),
+            min_isr_sources,
+        }
     }
 }

@@ -1,8 +1,8 @@
-//! Broker lookups for partition rules: the status of each broker and the owner of each log directory.
+//! Broker lookups for partition rules: the status of each broker and of each log directory.
 
 use super::by_id::ById;
 use crate::ids::Uuid;
-use crate::image::{Image, METADATA_VERSION, Standing};
+use crate::image::{Directories, Image, METADATA_VERSION, PartitionView, Standing};
 use std::collections::{BTreeSet, HashMap};
 
 /// The status of a replica's log directory, according to the metadata.
@@ -19,8 +19,8 @@ pub enum Directory {
     Lost,
     /// Not among the broker's current directories.
     Removed,
-    /// Belongs to the other broker with this id.
-    Foreign(i32),
+    /// Belongs to another broker.
+    Foreign,
 }
 
 #[derive(Debug, Default)]
@@ -37,7 +37,7 @@ struct Member {
 #[derive(Debug)]
 pub struct Brokers {
     by_id: ById<Member>,
-    owners: HashMap<Uuid, i32, foldhash::fast::RandomState>,
+    owners: foldhash::HashMap<Uuid, i32>,
 }
 
 impl Brokers {
@@ -100,23 +100,33 @@ impl Brokers {
         }
     }
 
-    /// Classifies the directory of a replica on `broker`.
-    #[inline]
-    pub fn directory(&self, broker: i32, id: Uuid) -> Directory {
+    /// Each replica of a partition, with the status of its directory.
+    #[inline(always)]
+    pub(super) fn directories(&self, view: &PartitionView<'_>) -> impl Iterator<Item = (i32, Directory)> {
+        let named = match view.directories {
+            Directories::Named(named) => named,
+            Directories::Migrating(_) => Default::default(),
+        };
+        let mut named = named.iter();
+        view.replicas.iter().map(move |broker| (broker, self.directory(broker, named.next().unwrap_or(Uuid::ZERO))))
+    }
+
+    #[inline(always)]
+    fn directory(&self, broker: i32, id: Uuid) -> Directory {
         match id {
+            _ if !id.is_reserved() => {}
             Uuid::ZERO => return Directory::Migrating,
             Uuid::UNASSIGNED => return Directory::Unassigned,
             Uuid::LOST => return Directory::Lost,
             _ => {}
         }
-        match self.by_id.get(broker) {
+        let own = || self.by_id.get(broker).map_or(&[][..], |member| &member.directories);
+        match self.owners.get(&id) {
+            Some(owner) if *owner == broker || own().contains(&id) => Directory::Known,
             // Kafka: if a broker registers no directories, any directory counts as online.
-            Some(member) if member.directories.is_empty() || member.directories.contains(&id) => Directory::Known,
-            None => Directory::Known,
-            Some(_) => match self.owners.get(&id) {
-                Some(owner) => Directory::Foreign(*owner),
-                None => Directory::Removed,
-            },
+            _ if own().is_empty() => Directory::Known,
+            Some(_) => Directory::Foreign,
+            None => Directory::Removed,
         }
     }
 }

@@ -1,18 +1,18 @@
 //! A map keyed by broker id, fast enough for several lookups on each of millions of partitions.
 
-use std::collections::BTreeMap;
+use foldhash::HashMap;
 
 /// Low ids, the only ones in most clusters, are indexed directly.
 #[derive(Debug)]
 pub(super) struct ById<T> {
     low: Vec<Option<T>>,
-    others: BTreeMap<i32, T>,
+    others: HashMap<i32, T>,
 }
 
 impl<T> Default for ById<T> {
     fn default() -> Self {
         const LOW: usize = 1024;
-        Self { low: std::iter::repeat_with(|| None).take(LOW).collect(), others: BTreeMap::new() }
+        Self { low: std::iter::repeat_with(|| None).take(LOW).collect(), others: HashMap::default() }
     }
 }
 

@@ -87,7 +87,7 @@ pub type Part = (&'static str, fn(&Case<'_>) -> bool);
 /// A rule that needs the history as well as the final state. It must do little work per change, and its memory use must
 /// not grow with the log.
 pub trait Watcher {
-    /// Called when a record takes effect, except for partition creations.
+    /// Called when a record takes effect, except for new partitions and routine changes: see [`Hears::Notable`].
     fn change(&mut self, at: RecordRef, change: &Change);
 
     /// Called at the end of the replay.
@@ -418,7 +418,7 @@ impl Watchers {
 
 impl Observer for Watchers {
     fn hears(&self) -> Hears {
-        Hears::Changes
+        Hears::Notable
     }
 
     fn change(&mut self, at: RecordRef, change: &Change) {

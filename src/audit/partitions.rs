@@ -10,7 +10,7 @@ use crate::source::RecordRef;
 use crate::text::Thousands;
 use rayon::prelude::*;
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The input of a partition rule.
@@ -24,8 +24,8 @@ pub struct Case<'a> {
     pub view: PartitionView<'a>,
     /// The leader's effective min.insync.replicas, and its source.
     pub min_isr: (i32, ConfigSource),
-    /// Replicas whose directory is not `Directory::Known`.
-    odd_directories: OnceCell<Vec<(i32, Directory)>>,
+    /// A bit for each `Directory` that one of its replicas is in.
+    directories: u8,
     lacks: OnceCell<Lacks>,
 }
 
@@ -53,13 +53,14 @@ impl<'a> Case<'a> {
         partition: &'a Partition,
         of_topic: Option<i32>,
     ) -> Self {
+        let view = context.image().partition(partition);
         Self {
             context,
             topic,
             partition,
-            view: context.image().partition(partition),
+            directories: context.brokers.directories(&view).fold(0, |all, (_, directory)| all | 1 << directory as u8),
+            view,
             min_isr: context.min_isr.resolve(of_topic, partition.leader().0),
-            odd_directories: OnceCell::new(),
             lacks: OnceCell::new(),
         }
     }
@@ -119,15 +120,14 @@ impl<'a> Case<'a> {
         !self.partition.is_offline() && self.isr() < min
     }
 
-    /// The brokers whose replica directory matches the predicate. Skips `Directory::Known`.
-    #[inline]
-    pub fn replicas_where(&self, is: fn(Directory) -> bool) -> impl Iterator<Item = i32> {
-        let odd = self.odd_directories.get_or_init(|| {
-            let replicas = self.view.replicas.iter().zip(self.view.directories.iter());
-            let judged = replicas.map(|(id, directory)| (id, self.context.brokers.directory(id, directory)));
-            judged.filter(|(_, directory)| *directory != Directory::Known).collect()
-        });
-        odd.iter().filter(move |(_, directory)| is(*directory)).map(|(broker, _)| *broker)
+    /// Whether any replica is in such a directory.
+    pub fn has(&self, directory: Directory) -> bool {
+        self.directories & 1 << directory as u8 != 0
+    }
+
+    /// The brokers whose replica is in such a directory.
+    pub fn replicas_in(&self, directory: Directory) -> impl Iterator<Item = i32> {
+        self.context.brokers.directories(&self.view).filter(move |(_, its)| *its == directory).map(|(broker, _)| broker)
     }
 
     /// Describes min.insync.replicas and its source: `2 wanted by the topic`. The controller uses its own config, which
@@ -148,9 +148,9 @@ impl<'a> Case<'a> {
     /// The replicas that could become leader.
     // Kafka: ReplicationControlManager's LeaderAcceptor also checks the directory.
     pub fn candidates(&self) -> Candidates {
-        let is_gone = |directory| matches!(directory, Directory::Lost | Directory::Removed | Directory::Foreign(_));
-        let has_disk = |id| self.replicas_where(is_gone).all(|other| other != id);
-        let active = |id| self.context.brokers.standing(id) == Standing::Active && has_disk(id);
+        let gone = [Directory::Lost, Directory::Removed, Directory::Foreign].into_iter().filter(|gone| self.has(*gone));
+        let without_disk: BTreeSet<i32> = gone.flat_map(|gone| self.replicas_in(gone)).collect();
+        let active = |id| self.context.brokers.standing(id) == Standing::Active && !without_disk.contains(&id);
         Candidates::of(&self.view, self.context.elr, active)
     }
 
@@ -303,29 +303,33 @@ fn pass_some<'a>(context: &Context<'a>, wanted: &[&'static Rule], topics: &[&'a 
         .collect();
     let mut placed = Placed::default();
     let (mut down, mut address) = (Shortage::default(), Shortage::default());
-    let mut offline = Vec::new();
-    for &topic in topics {
+    let (mut offline, mut cases) = (Vec::new(), Vec::new());
+    let prefetch = |some: &&[&Arc<Topic>]| context.image().records().prefetch_partitions(some.iter().map(|t| &***t));
+    for &topic in topics.chunks(16).inspect(prefetch).flatten() {
         let of_topic = context.min_isr.of_topic(topic);
-        context.image().records().prefetch_partitions(topic);
-        for partition in topic.partitions() {
-            let case = Case::of(context, topic, partition, of_topic);
-            placed.count(topic, &case.view);
-            let is_awaited =
-                partition.is_offline() && !case.candidates().awaited.is_empty() && case.eligible().is_none();
-            match case.lacks() {
-                Lacks::Down => down.add(&case),
-                Lacks::Address => address.add(&case),
-                Lacks::Other if partition.is_offline() => {
-                    offline.push((topic, partition));
-                    down.offline = down.offline.saturating_add(u64::from(is_awaited));
-                }
-                Lacks::Nothing | Lacks::CatchingUp | Lacks::Other => {}
-            }
-            if case.lacks() == Lacks::Down || is_awaited {
-                placed.wait(topic, &case);
-            }
+        for partitions in topic.partitions().chunks(64) {
+            cases.clear();
+            cases.extend(partitions.iter().map(|partition| Case::of(context, topic, partition, of_topic)));
+            // Rule by rule, so that the processor can predict the calls.
             for rule in &mut asked {
-                rule.ask(&case);
+                cases.iter().for_each(|case| rule.ask(case));
+            }
+            for (partition, case) in partitions.iter().zip(&cases) {
+                placed.count(topic, &case.view);
+                let is_awaited =
+                    partition.is_offline() && !case.candidates().awaited.is_empty() && case.eligible().is_none();
+                match case.lacks() {
+                    Lacks::Down => down.add(case),
+                    Lacks::Address => address.add(case),
+                    Lacks::Other if partition.is_offline() => {
+                        offline.push((topic, partition));
+                        down.offline = down.offline.saturating_add(u64::from(is_awaited));
+                    }
+                    Lacks::Nothing | Lacks::CatchingUp | Lacks::Other => {}
+                }
+                if case.lacks() == Lacks::Down || is_awaited {
+                    placed.wait(topic, case);
+                }
             }
         }
     }

@@ -6,7 +6,8 @@ use crate::image::{Change, Partition};
 use crate::model::Id;
 use crate::source::RecordRef;
 
-/// Called on every partition change. Returns a description of the event, to which the time is appended.
+/// Called on partition changes that are not routine (see `Hears::Notable`). Returns a description of the event, to which
+/// the time is appended.
 type Befell = fn(&Partition, &Partition) -> Option<String>;
 
 /// Called after the replay: whether the event turned out to be harmless.

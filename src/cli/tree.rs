@@ -201,7 +201,7 @@ impl<'a> Text<'a> {
     /// them.
     fn topic(&self, by: TopicsBy, topic: &'a Topic, depth: usize, out: &mut String) {
         let fields = shown(Kind::Partition);
-        self.tree.state().image().records().prefetch_partitions(topic);
+        self.tree.state().image().records().prefetch_partitions([topic]);
         let mut object = None;
         for partition in partitions(topic) {
             let object = object.get_or_insert_with(|| {

@@ -150,8 +150,11 @@ impl<'a> States<'a> {
             return false;
         };
         let object = |image: &'a Image, topic| Object::new(image.log(), Id::Topic(old.id()), Part::Topic(topic));
-        let is_same =
-            || compare(Kind::Topic, Some(&object(self.before, old)), Some(&object(self.after, new))).is_empty();
+        let is_same = || {
+            (old.mirror().or(new.mirror()).is_none()
+                && self.have_same_record(Part::Record(old.record()), Part::Record(new.record())))
+                || compare(Kind::Topic, Some(&object(self.before, old)), Some(&object(self.after, new))).is_empty()
+        };
         let mut partitions = old.partitions().iter().zip(new.partitions());
         Arc::ptr_eq(old, new)
             || (old.partitions().len() == new.partitions().len()

@@ -32,11 +32,16 @@ impl Named {
     const EXACT: u32 = 1 << Self::IDS;
 
     #[inline(always)]
-    pub(super) fn of(replicas: Array<'_, i32>, [a, b, c, d, e]: [Array<'_, i32>; 5]) -> Self {
-        let own = Self::seen(replicas);
+    pub(super) fn of(replicas: Array<'_, i32>) -> Self {
+        Self(Self::seen(replicas) ^ Self::EXACT)
+    }
+
+    /// Adds the ids in the other lists.
+    #[inline(always)]
+    pub(super) fn and(self, [a, b, c, d, e]: [Array<'_, i32>; 5]) -> Self {
+        let own = self.0 & !Self::EXACT;
         let all = own | Self::seen(a) | Self::seen(b) | Self::seen(c) | Self::seen(d) | Self::seen(e);
-        let is_exact = all & Self::EXACT == 0 && all == own;
-        Self(all & !Self::EXACT | if is_exact { Self::EXACT } else { 0 })
+        if all == own { self } else { Self(all & !Self::EXACT) }
     }
 
     /// Returns the bits for these ids, plus the next higher bit if any id is negative or too large for a bit of its

@@ -58,7 +58,9 @@ pub enum Hears {
     All,
     /// Everything but partitions that are created with their topic, which are nearly all of a snapshot.
     Changes,
-    Nothing,
+    /// Like `Changes`, but routine partition changes may be left out. Unclean elections and epochs that do not rise are
+    /// always heard, in order among the changes of topics but possibly after later changes of other objects.
+    Notable,
 }
 
 /// Ignores all events.
@@ -67,7 +69,7 @@ pub struct NoObserver;
 
 impl Observer for NoObserver {
     fn hears(&self) -> Hears {
-        Hears::Nothing
+        Hears::Notable
     }
 }
 

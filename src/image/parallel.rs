@@ -41,8 +41,8 @@ pub(super) struct Run {
 pub(super) enum Alike {
     /// PartitionRecords of one topic in ascending id order, with their counts by state.
     Partitions(Uuid, Vec<Partition>, PartitionSums),
-    /// PartitionChangeRecords, each with its topic.
-    Changes(Vec<(Uuid, RecordRef)>),
+    /// PartitionChangeRecords, each with its topic and partition.
+    Changes(Vec<(Uuid, i32, RecordRef)>),
 }
 
 /// The target size of a unit of work in bytes, counting both input and decoded items. A piece consists of one or more
@@ -185,7 +185,7 @@ impl Run {
                     && let Some((its, read)) = record::read_change(record.value().unwrap_or_default())
                     && its == version
                 {
-                    all.push((read.topic_id, record.reference()));
+                    all.push((read.topic_id, read.partition_id, record.reference()));
                     last = record.offset();
                     tally.add(record.length().into());
                     records.pass(&record);

@@ -1,7 +1,6 @@
 //! A partition: the equivalent of `PartitionRegistration` in 48 bytes.
 //!
-//! A partition stores handles instead of values: the record that created it and the one that last changed it. If those
-//! two are not enough, it also stores the record that set each field.
+//! Instead of its lists, a partition stores handles of the records that set them.
 
 use super::conflict::Conflict;
 use super::lists::{self, BrokerList, Named};
@@ -14,9 +13,7 @@ use crate::source::RecordRef;
 /// The state of one partition. Lists of replicas are not here: see [`PartitionView`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Partition {
-    base: RecordRef,
-    last: RecordRef,
-    fields: Option<Box<FieldOrigins>>,
+    set_by: SetBy,
     id: i32,
     leader: i32,
     leader_epoch: i32,
@@ -28,9 +25,23 @@ pub struct Partition {
     flags: u16,
 }
 
-/// For each field of a partition, the record that set it.
+/// [`FieldOrigins`] in the space of three handles.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum SetBy {
+    /// Only the ISR and the leader have changed, as they do when brokers restart. [`LAST_SET_ISR`] tells which did last.
+    Few {
+        created: RecordRef,
+        isr: RecordRef,
+        leader: RecordRef,
+    },
+    Many(Box<FieldOrigins>),
+}
+
+/// The first and the last record of a partition, and the record that set each field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct FieldOrigins {
+    created: RecordRef,
+    last: RecordRef,
     replicas: RecordRef,
     isr: RecordRef,
     removing: RecordRef,
@@ -44,6 +55,8 @@ struct FieldOrigins {
 impl FieldOrigins {
     fn all(record: RecordRef) -> Self {
         Self {
+            created: record,
+            last: record,
             replicas: record,
             isr: record,
             removing: record,
@@ -62,10 +75,7 @@ const REMOVING: u16 = 4;
 const PREFERRED: u16 = 8;
 const HAS_ELR: u16 = 16;
 const UNDER_REPLICATED: u16 = 32;
-/// Without [`FieldOrigins`]: the ISR comes from the last record rather than the creating one.
 const LAST_SET_ISR: u16 = 64;
-/// Likewise for the leader.
-const LAST_SET_LEADER: u16 = 128;
 /// The flag bits from this one up store the high part of [`Named`].
 const NAMED_FROM: u32 = 8;
 const _: () = assert!(NAMED_FROM + Named::BITS <= 2 * u16::BITS);
@@ -133,13 +143,15 @@ impl Partition {
     }
 
     /// The PartitionRecord that created it.
+    #[inline]
     pub fn created(&self) -> RecordRef {
-        self.base
+        self.origins().created
     }
 
     /// The record that last changed it.
+    #[inline]
     pub fn last(&self) -> RecordRef {
-        self.last
+        self.origins().last
     }
 
     /// The record that last changed or removed the leader. Records that repeat the same leader for a new epoch are
@@ -151,6 +163,16 @@ impl Partition {
     /// The record that set the current ISR.
     pub fn isr_record(&self) -> RecordRef {
         self.origins().isr
+    }
+
+    /// Whether it follows from `before` as in everyday operation: without an unclean election, and with epochs that rise
+    /// as they should.
+    #[inline]
+    pub(super) fn is_routine_after(&self, before: &Self) -> bool {
+        let leads = (self.leader, self.leader_epoch);
+        (before.is_recovering() || !self.is_recovering())
+            && self.partition_epoch > before.partition_epoch
+            && (self.leader_epoch > before.leader_epoch || leads == (before.leader, before.leader_epoch))
     }
 
     /// The record that set the directories of its replicas.
@@ -197,9 +219,7 @@ impl Partition {
             record.last_known_elr.value().unwrap_or_default(),
         );
         let mut partition = Self {
-            base: at,
-            last: at,
-            fields: None,
+            set_by: SetBy::Few { created: at, isr: at, leader: at },
             id: record.partition_id,
             leader: record.leader,
             leader_epoch: record.leader_epoch,
@@ -215,12 +235,15 @@ impl Partition {
             adding: record.adding_replicas.len(),
             removing: record.removing_replicas.len(),
             elr: elr.len().saturating_add(last_known_elr.len()),
-            preferred: record.replicas.first().unwrap_or(-1),
+            preferred: is_first(record.leader, record.replicas),
             recovering: state == 1,
-            named: Named::of(
-                record.replicas,
-                [record.isr, record.removing_replicas, record.adding_replicas, elr, last_known_elr],
-            ),
+            named: Named::of(record.replicas).and([
+                record.isr,
+                record.removing_replicas,
+                record.adding_replicas,
+                elr,
+                last_known_elr,
+            ]),
         });
         Ok(partition)
     }
@@ -243,7 +266,15 @@ impl Partition {
         }
         let mut from = self.origins();
         let change = (at, record, records);
-        let replicas = self.list_after(change, BrokerList::Replicas, &mut from.replicas);
+        let leader = if record.leader.value() == -2 { self.leader } else { record.leader.value() };
+        // The record with the replicas is far away in memory, and most changes can do without it.
+        let is_known = self.replicas < u16::MAX && (leader == self.leader || self.has_preferred_leader());
+        let (replicas, preferred, named) = if is_known && record.replicas.value().is_none() {
+            (self.replica_count(), leader == self.leader && self.has_preferred_leader(), self.named())
+        } else {
+            let replicas = self.list_after(change, BrokerList::Replicas, &mut from.replicas);
+            (replicas.len(), is_first(leader, replicas), Named::of(replicas))
+        };
         let isr = self.list_after(change, BrokerList::Isr, &mut from.isr);
         let removing = self.list_after(change, BrokerList::Removing, &mut from.removing);
         let adding = self.list_after(change, BrokerList::Adding, &mut from.adding);
@@ -254,24 +285,23 @@ impl Partition {
         }
         if (from.directories == at || from.replicas == at)
             && let given = record.directories.value().or_else(|| directories_at(from.directories, records))
-            && let Directories::Named(named) = directories(given, replicas.len())
-            && named.len() != replicas.len()
+            && let Directories::Named(named) = directories(given, replicas)
+            && named.len() != replicas
         {
-            return Err(directory_count(at, replicas.len(), named.len())
+            return Err(directory_count(at, replicas, named.len())
                 .against(from.directories, format!("{} directories", named.len())));
         }
         let shape = Shape {
-            replicas: replicas.len(),
+            replicas,
             isr: isr.len(),
             adding: adding.len(),
             removing: removing.len(),
             elr: elr.len().saturating_add(last_known_elr.len()),
-            preferred: replicas.first().unwrap_or(-1),
+            preferred,
             recovering: if state == -1 { self.is_recovering() } else { state == 1 },
-            named: Named::of(replicas, [isr, removing, adding, elr, last_known_elr]),
+            named: named.and([isr, removing, adding, elr, last_known_elr]),
         };
-        let leader = record.leader.value();
-        if leader != -2 {
+        if record.leader.value() != -2 {
             if leader != self.leader {
                 from.leader = at;
             }
@@ -310,25 +340,23 @@ impl Partition {
     #[inline(always)]
     fn changed(&mut self, at: RecordRef, from: FieldOrigins) {
         self.partition_epoch = self.partition_epoch.wrapping_add(1);
-        self.last = at;
-        self.fields = None;
-        self.flags &= !(LAST_SET_ISR | LAST_SET_LEADER);
-        for (set_by, flag) in [(from.isr, LAST_SET_ISR), (from.leader, LAST_SET_LEADER)] {
-            self.flags |= if set_by == at { flag } else { 0 };
-        }
-        // Only partitions changed several times, or in more than ISR and leader, need the allocation.
+        let from = FieldOrigins { last: at, ..from };
+        self.flags = self.flags & !LAST_SET_ISR | if from.isr == at { LAST_SET_ISR } else { 0 };
+        self.set_by = SetBy::Few { created: from.created, isr: from.isr, leader: from.leader };
         if self.origins() != from {
-            self.fields = Some(Box::new(from));
+            self.set_by = SetBy::Many(Box::new(from));
         }
     }
 
     #[inline(always)]
     fn origins(&self) -> FieldOrigins {
-        if let Some(fields) = &self.fields {
-            return **fields;
+        match self.set_by {
+            SetBy::Few { created, isr, leader } => {
+                let last = if self.flags & LAST_SET_ISR == 0 { leader } else { isr };
+                FieldOrigins { last, isr, leader, ..FieldOrigins::all(created) }
+            }
+            SetBy::Many(ref origins) => **origins,
         }
-        let by_last = |flag| if self.flags & flag == 0 { self.base } else { self.last };
-        FieldOrigins { isr: by_last(LAST_SET_ISR), leader: by_last(LAST_SET_LEADER), ..FieldOrigins::all(self.base) }
     }
 
     #[inline]
@@ -344,10 +372,15 @@ impl Partition {
             | flag(shape.recovering, RECOVERING)
             | flag(shape.adding > 0, ADDING)
             | flag(shape.removing > 0, REMOVING)
-            | flag(self.leader == shape.preferred, PREFERRED)
+            | flag(shape.preferred, PREFERRED)
             | flag(shape.elr > 0, HAS_ELR)
             | flag(shape.isr < shape.replicas.saturating_sub(shape.adding), UNDER_REPLICATED);
     }
+}
+
+#[inline(always)]
+fn is_first(leader: i32, replicas: Array<'_, i32>) -> bool {
+    leader == replicas.first().unwrap_or(-1)
 }
 
 struct Shape {
@@ -356,7 +389,7 @@ struct Shape {
     adding: usize,
     removing: usize,
     elr: usize,
-    preferred: i32,
+    preferred: bool,
     recovering: bool,
     named: Named,
 }
@@ -416,14 +449,14 @@ impl<'a> PartitionView<'a> {
     }
 
     pub(super) fn read(partition: &'a Partition, records: Records<'a>) -> Self {
-        // Most partitions never change, so one record has all the fields.
-        if partition.last == partition.base
-            && let Some((_, record)) = record::read_partition(records.value(partition.base).unwrap_or_default())
+        // In most partitions only the ISR ever changes, so one record has all the other lists.
+        if let SetBy::Few { created, isr, .. } = partition.set_by
+            && let Some((_, record)) = record::read_partition(records.value(created).unwrap_or_default())
         {
             return Self {
                 partition,
                 replicas: record.replicas,
-                isr: record.isr,
+                isr: if isr == created { record.isr } else { lists::read(partition, BrokerList::Isr, records) },
                 removing: record.removing_replicas,
                 adding: record.adding_replicas,
                 elr: record.eligible_leader_replicas.value().unwrap_or_default(),

@@ -43,20 +43,24 @@ impl<'a> Records<'a> {
         }
     }
 
-    /// Prefetches the records of a topic's first partitions, for callers about to read them all.
-    pub fn prefetch_partitions(self, topic: &Topic) {
-        self.prefetch(topic.partitions().iter().take(64).map(Partition::created));
+    /// Prefetches the records of each topic's first partitions, for callers about to read them all.
+    pub fn prefetch_partitions<'t>(self, topics: impl IntoIterator<Item = &'t Topic>) {
+        let partitions: Vec<_> = topics.into_iter().map(Topic::partitions).collect();
+        let mut created = Vec::with_capacity(partitions.len().saturating_mul(64));
+        partitions.iter().for_each(|all| created.extend(all.iter().take(64).map(Partition::created)));
+        self.prefetch::<120>(created.into_iter());
     }
 
-    /// Loads records into the CPU cache. The loop is short enough for many cache misses to overlap.
-    pub(super) fn prefetch(self, all: impl Iterator<Item = RecordRef>) {
+    /// Loads the first `N` bytes of records into the CPU cache. The loop is short enough for many misses to overlap.
+    pub(super) fn prefetch<const N: usize>(self, all: impl Iterator<Item = RecordRef>) {
         let (mut buffer, mut bytes, mut sum) = (None, &[][..], 0);
         for at in all {
             if buffer.replace(at.buffer()) != Some(at.buffer()) {
                 bytes = self.0.source().bytes(at.buffer());
             }
-            if let Some([first, .., last]) = bytes.get(at.position().0 as usize..).and_then(<[u8]>::first_chunk::<64>) {
-                sum ^= first ^ last;
+            if let Some(record) = bytes.get(at.position().0 as usize..).and_then(<[u8]>::first_chunk::<N>) {
+                sum ^=
+                    [0, N / 2, const { N - 1 }].iter().filter_map(|at| record.get(*at)).fold(0, |sum, byte| sum ^ byte);
             }
         }
         std::hint::black_box(sum);

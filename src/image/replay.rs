@@ -171,19 +171,19 @@ impl Replay {
     }
 
     /// Queues partition changes so that [`Self::catch_up`] can apply them grouped by topic.
-    pub(super) fn changes(&mut self, changes: Vec<(Uuid, RecordRef)>, reader: &mut Reader<'_, impl Observer>) {
-        /// The queue limit, in entries of 16 bytes.
-        const MOST: usize = 1 << 20;
-        if let Some((_, first)) = changes.first()
+    pub(super) fn changes(&mut self, changes: Vec<(Uuid, i32, RecordRef)>, reader: &mut Reader<'_, impl Observer>) {
+        /// The queue limit, in entries of 24 bytes.
+        const MOST: usize = 1 << 17;
+        if let Some((.., first)) = changes.first()
             && let Some(aborted) = self.aborted_in_batch.take()
         {
             self.report_return(*first, aborted, reader);
         }
         if let Some(open) = &mut self.open {
-            return open.held.extend(changes.into_iter().map(|(_, at)| at));
+            return open.held.extend(changes.into_iter().map(|(.., at)| at));
         }
-        for (topic, at) in changes {
-            self.waiting.push(self.image.topics.waiting(self.waiting.len(), topic, at));
+        for (topic, partition, at) in changes {
+            self.waiting.push(self.image.topics.waiting(self.waiting.len(), topic, partition, at));
         }
         if self.waiting.len() >= MOST {
             self.catch_up(reader);
@@ -197,8 +197,13 @@ impl Replay {
             return;
         }
         let Image { log, topics, .. } = &mut self.image;
-        let conflicts = topics.change_partitions(std::mem::take(&mut self.waiting), Records::new(log));
-        conflicts.into_iter().for_each(|conflict| reader.conflict(conflict));
+        for notable in topics.change_partitions(&mut self.waiting, Records::new(log)) {
+            match notable {
+                Ok((at, change)) => reader.observer.change(at, &change),
+                Err(conflict) => reader.conflict(conflict),
+            }
+        }
+        self.waiting.clear();
     }
 
     /// Adds partitions in bulk to a topic that has none yet. Returns those that must be applied one by one.

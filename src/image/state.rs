@@ -165,7 +165,7 @@ impl<'a, O: Observer> Pass<'a, O> {
             // Decoding ahead costs memory, while this observer itself may need very little.
             Hears::All => parallel::walk(self.log, batches, false, &mut take),
             Hears::Changes => parallel::read(self.log, batches, false, &mut take),
-            Hears::Nothing => parallel::read(self.log, batches, true, &mut take),
+            Hears::Notable => parallel::read(self.log, batches, true, &mut take),
         }
         replay.catch_up(reader);
     }
@@ -223,7 +223,7 @@ impl<'a, O: Observer> Pass<'a, O> {
 /// The batches to read from index `at` before the next cancellation check.
 pub(super) fn next_piece(log: &Log, at: usize, end: usize) -> Range<usize> {
     /// Snapshot batches can be 8 MiB each.
-    const IN_CHECKPOINT: usize = 4;
+    const IN_CHECKPOINT: usize = 16;
     const IN_LOG: usize = 1024;
     let piece = match log.batch(at).is_some_and(|batch| batch.in_checkpoint()) {
         true => IN_CHECKPOINT,

@@ -110,10 +110,14 @@ type Slot = u32;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Waiting {
     topic: Slot,
+    partition: i32,
     /// The position in the queue.
     place: u32,
     at: RecordRef,
 }
+
+/// The result of a deferred change that was refused, or is not routine.
+pub(super) type Notable = Result<(RecordRef, Change), Conflict>;
 
 /// Topics by slot. The slots of removed topics are reused.
 #[derive(Clone, Debug, Default)]
@@ -209,6 +213,12 @@ impl Topics {
             let slots = (0..).zip(&self.topics.slots);
             let named = slots.filter_map(|(slot, topic)| topic.as_ref().map(|topic| (&*topic.name, topic.id, slot)));
             let mut all: Vec<_> = named.collect();
+            // Comparisons are faster on copies that lie side by side.
+            let names: String = all.iter().map(|(name, ..)| *name).collect();
+            let mut rest = names.as_str();
+            for (name, ..) in &mut all {
+                (*name, rest) = rest.split_at(name.len());
+            }
             all.par_sort_unstable_by(|(a, x, _), (b, y, _)| java_cmp(a, b).then_with(|| x.java_cmp(y)));
             all.into_iter().map(|(.., slot)| slot).collect()
         });
@@ -368,18 +378,18 @@ impl Topics {
     /// Creates the `n`th queue entry for [`Self::change_partitions`] from a decodable change. No topic may be created
     /// or removed until it is applied.
     #[inline]
-    pub(super) fn waiting(&self, n: usize, topic: Uuid, at: RecordRef) -> Waiting {
-        Waiting { topic: self.by_id.get(&topic).copied().unwrap_or(Slot::MAX), place: n as u32, at }
+    pub(super) fn waiting(&self, n: usize, topic: Uuid, partition: i32, at: RecordRef) -> Waiting {
+        Waiting { topic: self.by_id.get(&topic).copied().unwrap_or(Slot::MAX), partition, place: n as u32, at }
     }
 
     /// Applies changes grouped by topic, preserving their order within each topic. Applying them one by one would be
-    /// several times slower, because topics, partitions and records are far apart in memory. Returns conflicts in log
-    /// order.
-    pub(super) fn change_partitions(&mut self, mut waiting: Vec<Waiting>, records: Records<'_>) -> Vec<Conflict> {
-        let (sums, mut conflicts) = change_all(&mut self.topics.slots, 0, &mut waiting, records);
+    /// several times slower, because topics, partitions and records are far apart in memory. Returns the notable ones
+    /// in log order.
+    pub(super) fn change_partitions(&mut self, waiting: &mut [Waiting], records: Records<'_>) -> Vec<Notable> {
+        let (sums, mut notable) = change_all(&mut self.topics.slots, 0, waiting, records);
         self.sums.add_all(sums);
-        conflicts.sort_unstable_by_key(|(n, _)| *n);
-        conflicts.into_iter().map(|(_, conflict)| conflict).collect()
+        notable.sort_unstable_by_key(|(n, _)| *n);
+        notable.into_iter().map(|(_, notable)| notable).collect()
     }
 
     // Kafka: a draft of 4.5 (KIP-1279). The last record wins, and the controller repeats it to have brokers look at
@@ -443,13 +453,13 @@ impl Topics {
 }
 
 /// Applies changes to the topics from slot `first` on, in parallel if there are many. Returns the delta of the sums,
-/// and the conflicts with their queue positions.
+/// and the notable changes with their queue positions.
 fn change_all(
     slots: &mut [Option<Arc<Topic>>],
     first: usize,
     waiting: &mut [Waiting],
     records: Records<'_>,
-) -> (PartitionSums, Vec<(u32, Conflict)>) {
+) -> (PartitionSums, Vec<(u32, Notable)>) {
     /// This many records fit in one core's cache.
     const AT_ONCE: usize = 1 << 10;
     if waiting.len() > AT_ONCE && slots.len() > 1 {
@@ -462,36 +472,42 @@ fn change_all(
             count = count.wrapping_add(is_low.into());
         }
         let (of_low, of_high) = waiting.split_at_mut(count);
-        let ((mut sums, mut conflicts), others) =
+        let ((mut sums, mut notable), others) =
             rayon::join(|| change_all(low, first, of_low, records), || change_all(high, middle, of_high, records));
         sums.add_all(others.0);
-        conflicts.extend(others.1);
-        return (sums, conflicts);
+        notable.extend(others.1);
+        return (sums, notable);
     }
     waiting.sort_unstable_by_key(|change| u64::from(change.topic) << u32::BITS | u64::from(change.place));
-    records.prefetch(waiting.iter().map(|change| change.at));
-    let (mut sums, mut conflicts) = (PartitionSums::default(), Vec::new());
+    // Follow each kind of pointer in a short loop of its own, so that the cache misses overlap.
+    let topic = |change: &Waiting| slots.get((change.topic as usize).checked_sub(first)?)?.as_ref();
+    let partitions: Vec<_> = waiting.iter().filter_map(|c| topic(c)?.partitions.get(c.partition as usize)).collect();
+    let created: Vec<_> = partitions.into_iter().map(|p| (p.created(), p.has_preferred_leader())).collect();
+    let needed = created.into_iter().filter_map(|(at, is_preferred)| (!is_preferred).then_some(at));
+    records.prefetch::<48>(needed.chain(waiting.iter().map(|change| change.at)));
+    let (mut sums, mut notable) = (PartitionSums::default(), Vec::new());
     for changes in waiting.chunk_by(|one, next| one.topic == next.topic) {
         let slot = changes.first().and_then(|change| (change.topic as usize).checked_sub(first));
         let mut topic = slot.and_then(|slot| slots.get_mut(slot)?.as_mut()).map(Arc::make_mut);
-        if let Some(topic) = topic.as_ref().filter(|topic| topic.partitions.len() / 4 <= changes.len()) {
-            records.prefetch_partitions(topic);
-        }
         for &Waiting { place, at, .. } in changes {
             let Some((_, record)) = record::read_change(records.value(at).unwrap_or_default()) else { continue };
-            match to_change(topic.as_deref_mut(), at, &record) {
-                Ok(partition) => {
-                    sums.remove(partition);
-                    if let Err(conflict) = partition.merge(at, &record, records) {
-                        conflicts.push((place, conflict));
-                    }
-                    sums.add(partition);
+            let applied = to_change(topic.as_deref_mut(), at, &record).and_then(|partition| {
+                let before = partition.clone();
+                partition.merge(at, &record, records)?;
+                sums.remove(&before);
+                sums.add(partition);
+                if !partition.is_routine_after(&before) {
+                    let (topic, before, after) = (record.topic_id, Some(before), partition.clone());
+                    notable.push((place, Ok((at, Change::Partition { topic, before, after }))));
                 }
-                Err(conflict) => conflicts.push((place, conflict)),
+                Ok(())
+            });
+            if let Err(conflict) = applied {
+                notable.push((place, Err(conflict)));
             }
         }
     }
-    (sums, conflicts)
+    (sums, notable)
 }
 
 /// The partition that a change is for.

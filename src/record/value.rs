@@ -420,7 +420,8 @@ impl<'a, T: Wire<'a>> Iterator for Items<'a, T> {
 
     #[inline]
     fn next(&mut self) -> Option<T> {
-        self.left = self.left.checked_sub(1)?;
+        // Items of a fixed size end with their bytes.
+        self.left = if T::SIZE.is_some() { self.left.saturating_sub(1) } else { self.left.checked_sub(1)? };
         T::read(&mut self.cursor, self.version, &mut ()).ok()
     }
 

@@ -4,7 +4,7 @@
 use crate::history::{History, LEVELS};
 use crate::support;
 use kraftlens::history::{Bounds, Event, History as Events};
-use kraftlens::image::State;
+use kraftlens::image::{BrokerList, State};
 use kraftlens::log::{Log, Options};
 use kraftlens::model::{Kind, Query};
 use kraftlens::problem::Severity;
@@ -87,7 +87,16 @@ fn partitions_applied_at_once_are_those_applied_one_by_one() {
         let log = Arc::new(Log::open(path, &Options::default()).unwrap());
         let state = State::read(Arc::clone(&log));
         assert_eq!(whole(&state), whole(&State::read_watched(log, &mut |_, _| {})), "{}", path.display());
-        partitions += state.image().topics().partition_count();
+        // What a partition keeps about its lists is what its records say.
+        for partition in state.image().topics().iter().flat_map(|topic| topic.partitions()) {
+            let (records, view) = (state.image().records(), state.image().partition(partition));
+            assert_eq!(partition.has_preferred_leader(), view.replicas.first().unwrap_or(-1) == partition.leader().0);
+            assert_eq!(partition.replica_count(), view.replicas.len());
+            for (list, broker) in (0..4).flat_map(|id| [(BrokerList::Replicas, id), (BrokerList::Isr, id)]) {
+                assert_eq!(records.has_broker(partition, list, broker), view.list(list).contains(&broker));
+            }
+            partitions += 1;
+        }
     };
     support::files("dump.txt").iter().for_each(|golden| check(&golden.sample));
     support::trees().iter().for_each(|golden| check(&golden.sample));
@@ -99,7 +108,7 @@ fn partitions_applied_at_once_are_those_applied_one_by_one() {
     }
     // Enough changes to be split among threads, some of them for topics and partitions that do not exist.
     crate::large::checkpoint(folder.path(), 150, 20);
-    crate::large::changes(folder.path(), &Vec::from_iter((0..153).map(crate::large::topic_id)), 21);
+    crate::large::changes(folder.path(), &Vec::from_iter((0..153).map(crate::large::topic_id)), 21, 3);
     check(folder.path());
     assert!(partitions > 3500, "{partitions}");
 }

@@ -68,20 +68,27 @@ pub(crate) fn checkpoint_with(folder: &Path, topics: u32, partitions: u32, shrun
     path
 }
 
-/// A log behind the checkpoint in which each partition changes once, as when a broker starts again: one after the other
-/// belongs to another topic.
+/// A log behind the checkpoint in which each partition changes up to three times, as when its leader restarts: the leader
+/// leaves, rejoins the ISR, and is elected again. Each change belongs to another topic than the one before.
 #[allow(dead_code, reason = "most who take a large cluster leave it as it is")]
-pub(crate) fn changes(folder: &Path, topics: &[Uuid], partitions: u32) {
+pub(crate) fn changes(folder: &Path, topics: &[Uuid], partitions: u32, times: u32) {
     let all = topics.len() as u32 * partitions;
     let mut log = Vec::new();
     let mut batch = None;
-    let mut value = record("PartitionChangeRecord", 0).set("Isr", vec![1, 2]).set("Leader", 1).to_bytes().unwrap();
-    for n in 0..all {
+    let change = || record("PartitionChangeRecord", 0);
+    let steps = [
+        change().set("Isr", vec![1, 2]).set("Leader", 1),
+        change().set("Isr", vec![1, 2, 0]),
+        change().set("Leader", 0),
+    ];
+    let mut values = steps.map(|change| change.to_bytes().unwrap());
+    for n in 0..all * times {
+        let value = &mut values[(n / all) as usize];
         let partition = (u64::from(n) * 997 % u64::from(all)) as u32;
-        readdress(&mut value, topics[(partition / partitions) as usize], partition % partitions);
+        readdress(value, topics[(partition / partitions) as usize], partition % partitions);
         let begun = batch.take().unwrap_or_else(|| BatchWriter::new(END.plus(n.into()), Epoch(40), TIME));
-        let grown = begun.record(None, Some(&value));
-        match n % 1000 == 999 || n + 1 == all {
+        let grown = begun.record(None, Some(value));
+        match n % 1000 == 999 || n + 1 == all * times {
             true => grown.write(&mut log),
             false => batch = Some(grown),
         }

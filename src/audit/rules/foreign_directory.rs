@@ -14,15 +14,11 @@ pub(super) const RULE: Rule = Rule {
              gets a new id.",
     kafka: "ClusterControlManager.registerBroker, DirectoryId, KIP-858",
     check: Check::Partitions {
-        breaks: |case| case.replicas_where(is).next().is_some(),
+        breaks: |case| case.has(Directory::Foreign),
         tell: |case| {
-            let on = case.context.brokers.words(case.replicas_where(is));
+            let on = case.context.brokers.words(case.replicas_in(Directory::Foreign));
             (case.partition.last(), format!("on broker {on}, in another broker's directory"))
         },
         parts: &[],
     },
 };
-
-fn is(directory: Directory) -> bool {
-    matches!(directory, Directory::Foreign(_))
-}

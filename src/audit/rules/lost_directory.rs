@@ -14,15 +14,11 @@ pub(super) const RULE: Rule = Rule {
              from their leaders. Or move them to other brokers with kafka-reassign-partitions.sh.",
     kafka: "DirectoryId.LOST, ReplicationControlManager.handleAssignReplicasToDirs, KIP-858",
     check: Check::Partitions {
-        breaks: |case| case.replicas_where(is).next().is_some(),
+        breaks: |case| case.has(Directory::Lost),
         tell: |case| {
-            let on = case.context.brokers.words(case.replicas_where(is));
+            let on = case.context.brokers.words(case.replicas_in(Directory::Lost));
             (case.partition.last(), format!("lost on broker {on}"))
         },
         parts: &[(super::OFFLINE.0, |case| case.partition.is_offline())],
     },
 };
-
-fn is(directory: Directory) -> bool {
-    directory == Directory::Lost
-}

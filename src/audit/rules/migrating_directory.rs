@@ -15,15 +15,11 @@ pub(super) const RULE: Rule = Rule {
               later.",
     kafka: "DirectoryId.MIGRATING, KIP-858",
     check: Check::Partitions {
-        breaks: |case| case.context.places_directories() && case.replicas_where(is).next().is_some(),
+        breaks: |case| case.context.places_directories() && case.has(Directory::Migrating),
         tell: |case| {
-            let on = case.context.brokers.words(case.replicas_where(is));
+            let on = case.context.brokers.words(case.replicas_in(Directory::Migrating));
             (case.partition.last(), format!("not reported by broker {on}"))
         },
         parts: &[],
     },
 };
-
-fn is(directory: Directory) -> bool {
-    directory == Directory::Migrating
-}

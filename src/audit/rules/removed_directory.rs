@@ -15,10 +15,10 @@ pub(super) const RULE: Rule = Rule {
               replica is now.",
     kafka: "DirectoryId.isOnline, BrokerRegistration.directoryIntersection, KIP-858",
     check: Check::Partitions {
-        breaks: |case| case.replicas_where(is).next().is_some(),
+        breaks: |case| case.has(Directory::Removed),
         tell: |case| {
-            let on = case.context.brokers.words(case.replicas_where(is));
-            let what = match case.replicas_where(is).count() {
+            let on = case.context.brokers.words(case.replicas_in(Directory::Removed));
+            let what = match case.replicas_in(Directory::Removed).count() {
                 1 => format!("on broker {on}, which has no such directory"),
                 _ => format!("on brokers {on}, which have no such directories"),
             };
@@ -27,7 +27,3 @@ pub(super) const RULE: Rule = Rule {
         parts: &[(super::OFFLINE.0, |case| case.partition.is_offline())],
     },
 };
-
-fn is(directory: Directory) -> bool {
-    directory == Directory::Removed
-}

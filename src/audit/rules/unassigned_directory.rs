@@ -11,15 +11,11 @@ pub(super) const RULE: Rule = Rule {
               AssignReplicasToDirs requests in the log of the broker.",
     kafka: "DirectoryId.UNASSIGNED, AssignmentsManager, KIP-858",
     check: Check::Partitions {
-        breaks: |case| case.replicas_where(is).next().is_some(),
+        breaks: |case| case.has(Directory::Unassigned),
         tell: |case| {
-            let on = case.context.brokers.words(case.replicas_where(is));
+            let on = case.context.brokers.words(case.replicas_in(Directory::Unassigned));
             (case.partition.last(), format!("unassigned on broker {on}"))
         },
         parts: &[],
     },
 };
-
-fn is(directory: Directory) -> bool {
-    directory == Directory::Unassigned
-}
