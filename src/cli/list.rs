@@ -18,7 +18,6 @@ use clap::{Arg, Args, Command, ValueEnum};
 use std::ffi::OsStr;
 use std::io;
 use std::mem::ManuallyDrop;
-use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -273,8 +272,8 @@ fn print(
         let mut counts = count(table, &rows, field, &go_on).unwrap_or_default();
         counts.truncate(limit);
         let columns = [Column(field.name, field.kind.element().unwrap_or(field.kind)), Column("count", Type::Number)];
-        let write = |places: Range<usize>, page: &mut Page<'_>| {
-            for (value, count) in counts.get(places).unwrap_or_default() {
+        let write = |page: &mut Page<'_>| {
+            while let Some((value, count)) = page.next(&counts) {
                 page.cell(|to| to.put(value));
                 page.cell(|to| to.scalar(&Value::Count(*count)));
             }
@@ -286,11 +285,13 @@ fn print(
     }
     rows.truncate(limit);
     let columns: Vec<Column> = asked.columns.iter().map(|field| Column::from(*field)).collect();
+    let shared = |field: &Field| (field.of_topic, field.of_snapshot);
+    let runs: Vec<_> = asked.columns.chunk_by(|one, next| shared(one) == shared(next)).collect();
     let of_snapshot = asked.columns.iter().any(|field| field.of_snapshot);
-    let write = |places: Range<usize>, page: &mut Page<'_>| {
+    let write = |page: &mut Page<'_>| {
         let mut cursor = table.cursor();
         let (mut topic, mut origin) = (None, None);
-        for row in rows.get(places).unwrap_or_default() {
+        while let Some(row) = page.next(&rows) {
             let Some(object) = cursor.at(*row) else { continue };
             let same_topic = topic.is_some() && topic == object.id().topic();
             topic = object.id().topic();
@@ -298,10 +299,22 @@ fn print(
             if of_snapshot && !same_snapshot {
                 origin = object.origin().cloned();
             }
-            for field in &asked.columns {
-                match (field.of_topic && same_topic) || (field.of_snapshot && same_snapshot) {
-                    true => page.again(),
-                    false => page.cell(|to| field.write(object, Some(table.derived()), to)),
+            if let Some(topic) = object.topic().filter(|_| !same_topic && asked.sort.is_empty()) {
+                object.records().prefetch_partitions([topic]);
+            }
+            for &run in &runs {
+                if run
+                    .first()
+                    .is_some_and(|field| (field.of_topic && same_topic) || (field.of_snapshot && same_snapshot))
+                {
+                    page.again(run.len());
+                    continue;
+                }
+                for field in run {
+                    page.cell(
+                        #[inline(always)]
+                        |to| field.write(object, Some(table.derived()), to),
+                    );
                 }
             }
         }
@@ -337,8 +350,8 @@ fn help(args: &ListArgs, console: &mut Console<'_>) -> Answer {
     let fields: Vec<&Field> = kind.fields().collect();
     let columns = ["column", "type", "unit", "meaning"].map(|name| Column(name, Type::Text));
     let sheet = Sheet { format: ListFormat::Text, document: ["", ""], columns: &columns, reveal: false };
-    let write = |places: Range<usize>, page: &mut Page<'_>| {
-        for field in fields.get(places).unwrap_or_default() {
+    let write = |page: &mut Page<'_>| {
+        while let Some(field) = page.next(&fields) {
             let star = if field.usual { "*" } else { "" };
             page.cell(|to| to.put(format!("{}{star}", field.name)));
             page.cell(|to| to.put(field.kind.to_string()));

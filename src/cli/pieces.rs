@@ -1,19 +1,21 @@
 //! Formats output in parallel and prints it in order, using little memory even for long rows.
 
-use rayon::prelude::*;
+use std::collections::VecDeque;
 use std::io;
 use std::ops::Range;
+use std::sync::mpsc;
 
 /// The size in bytes at which a piece is ready to print.
-pub(crate) const LONG: usize = 128 << 10;
+pub(crate) const LONG: usize = 256 << 10;
 
 /// Preallocates a buffer for `rows`, since growing it costs more than filling it.
 pub(crate) fn room_for(rows: &Range<usize>) -> String {
-    String::with_capacity(rows.len().saturating_mul(512))
+    String::with_capacity(rows.len().saturating_mul(1024).min(LONG))
 }
 
 /// Formats `rows` in parallel pieces and passes each to `print` in order, with its end row. `make` must format at least
-/// one row and may stop early, ideally once the piece reaches [`LONG`] bytes.
+/// one row and may stop early, ideally once the piece reaches [`LONG`] bytes. The caller waits for rayon's threads, so
+/// it must not be one of them.
 pub(crate) fn in_order<T: Send>(
     rows: Range<usize>,
     make: &(dyn Fn(Range<usize>) -> (T, usize) + Sync),
@@ -22,22 +24,29 @@ pub(crate) fn in_order<T: Send>(
     const MOST_ROWS: usize = 1 << 8;
     const MOST_PIECES: usize = 16;
     let at_once = rayon::current_num_threads().saturating_mul(4).min(MOST_PIECES);
-    let size = rows.len().div_ceil(at_once).clamp(1, MOST_ROWS);
-    for first in rows.clone().step_by(size.saturating_mul(at_once)) {
-        let starts = (first..rows.end).step_by(size).take(at_once).collect::<Vec<_>>();
-        let pieces = starts.into_par_iter().map(|from| {
-            let end = from.saturating_add(size).min(rows.end);
-            let (piece, stopped) = make(from..end);
-            (piece, stopped.clamp(from.saturating_add(1), end), end)
-        });
-        for (piece, stopped, end) in pieces.collect::<Vec<_>>() {
+    let mut size = rows.len().div_ceil(at_once).clamp(1, MOST_ROWS);
+    rayon::in_place_scope(|scope| {
+        let (mut begun, mut next) = (VecDeque::new(), rows.start);
+        loop {
+            while begun.len() < at_once && next < rows.end {
+                let (from, end) = (next, rows.end.min(next.saturating_add(size)));
+                let (send, made) = mpsc::sync_channel(1);
+                scope.spawn(move |_| drop(send.send(make(from..end))));
+                begun.push_back((from, end, made));
+                next = end;
+            }
+            let Some((from, end, made)) = begun.pop_front() else { return Ok(()) };
+            let (piece, stopped) = made.recv().map_err(io::Error::other)?;
+            let stopped = stopped.clamp(from.saturating_add(1), end);
             print(piece, stopped)?;
             if stopped < end {
+                size = (from..stopped).len().div_ceil(2);
                 in_order(stopped..end, make, print)?;
+            } else {
+                size = MOST_ROWS.min(size.saturating_add(1));
             }
         }
-    }
-    Ok(())
+    })
 }
 
 #[cfg(test)]

@@ -10,8 +10,6 @@ use rayon::prelude::*;
 use std::io;
 use std::ops::Range;
 
-/// The number of rows written between checks of the page size.
-const STEP: usize = 16;
 /// Limits, in rows and bytes, on a batch of text rows that share column widths.
 const BATCH: usize = 1 << 14;
 const BATCH_BYTES: usize = 8 << 20;
@@ -45,9 +43,17 @@ pub(crate) struct Page<'s> {
     /// The end position of each cell in `text`.
     ends: Vec<usize>,
     column: usize,
+    /// The rows that are not written yet.
+    rows: Range<usize>,
 }
 
+#[allow(clippy::arithmetic_side_effects, reason = "positions in a buffer of our own")]
 impl Page<'_> {
+    /// The next of `rows` to write, or `None` if the page is complete.
+    pub(crate) fn next<'r, T>(&mut self, rows: &'r [T]) -> Option<&'r T> {
+        if self.text.len() < LONG { rows.get(self.rows.next()?) } else { None }
+    }
+
     /// Appends a cell, and ends the row after its last column.
     #[inline(always)]
     pub(crate) fn cell(&mut self, write: impl FnOnce(&mut dyn Sink)) {
@@ -55,52 +61,43 @@ impl Page<'_> {
         let Some(Column(name, kind)) = columns.get(self.column) else {
             return;
         };
-        let (is_first, is_last) = (self.column == 0, self.column.saturating_add(1) == columns.len());
-        let form = match format {
-            ListFormat::Text => Form::Cell,
-            ListFormat::Csv => Form::Plain,
-            ListFormat::Json | ListFormat::Jsonl => {
-                self.text.add(if is_first { "{\"" } else { ",\"" }).add(name).add("\":");
-                Form::Json
-            }
-        };
+        let (is_first, is_last) = (self.column == 0, self.column + 1 == columns.len());
         let from = self.text.len();
-        write(&mut Line::new(&mut self.text, form, reveal));
-        match format {
-            ListFormat::Csv => {
-                let is_empty = from == self.text.len();
-                if !is_empty && !matches!(kind, Type::Number | Type::Real | Type::Size | Type::Time | Type::Bool) {
-                    guard(&mut self.text, from, *kind);
-                }
-                if is_first && is_last && is_empty {
-                    // An empty line would not be read as a row.
+        if format == ListFormat::Csv {
+            write(&mut Line::new(&mut self.text, Form::Plain, reveal));
+            if from == self.text.len() {
+                // An empty line would not be read as a row.
+                if is_first && is_last {
                     self.text.push_str("\"\"");
                 }
-                self.text.push(if is_last { '\n' } else { ',' });
+            } else if !matches!(kind, Type::Number | Type::Real | Type::Size | Type::Time | Type::Bool) {
+                guard(&mut self.text, from, *kind);
             }
-            ListFormat::Json if is_last => self.text.push_str("},\n"),
-            ListFormat::Jsonl if is_last => self.text.push_str("}\n"),
-            ListFormat::Text | ListFormat::Json | ListFormat::Jsonl => {}
+            self.text.push(if is_last { '\n' } else { ',' });
+        } else if format == ListFormat::Text {
+            write(&mut Line::new(&mut self.text, Form::Cell, reveal));
+        } else {
+            self.text.add(if is_first { "{\"" } else { ",\"" }).add(name).add("\":");
+            write(&mut Line::new(&mut self.text, Form::Json, reveal));
+            if is_last {
+                self.text.push_str(if format == ListFormat::Json { "},\n" } else { "}\n" });
+            }
         }
-        self.end_cell();
-    }
-
-    /// Repeats the cell from the previous row.
-    pub(crate) fn again(&mut self) {
-        let above = self.ends.len().saturating_sub(self.sheet.columns.len());
-        let end = |cell: Option<usize>| cell.and_then(|cell| self.ends.get(cell)).copied().unwrap_or_default();
-        let cell = end(above.checked_sub(1))..end(Some(above));
-        self.text.extend_from_within(cell);
-        self.end_cell();
-    }
-
-    #[inline(always)]
-    fn end_cell(&mut self) {
         self.ends.push(self.text.len());
-        self.column = self.column.saturating_add(1);
-        if self.column == self.sheet.columns.len() {
-            self.column = 0;
+        self.column = if is_last { 0 } else { self.column + 1 };
+    }
+
+    /// Repeats the next `count` cells from the previous row.
+    pub(crate) fn again(&mut self, count: usize) {
+        let above = self.ends.len().saturating_sub(self.sheet.columns.len());
+        let from = above.checked_sub(1).and_then(|cell| self.ends.get(cell)).copied().unwrap_or_default();
+        let mut end = from;
+        for cell in above..above + count {
+            end = self.ends.get(cell).copied().unwrap_or(end);
+            self.ends.push(self.text.len() + end - from);
         }
+        self.text.extend_from_within(from..end);
+        self.column = if self.column + count == self.sheet.columns.len() { 0 } else { self.column + count };
     }
 
     fn cells(&self) -> Vec<&str> {
@@ -114,7 +111,7 @@ fn guard(text: &mut String, from: usize, kind: Type) {
     let cell = text.get(from..).unwrap_or_default();
     // A leading apostrophe stops spreadsheets from evaluating a formula. Text that starts with an apostrophe gets one
     // too, so that removing one always restores the original.
-    let formula = cell.starts_with(['=', '+', '-', '@', '\'']) && cell.parse::<f64>().is_err();
+    let formula = matches!(cell.as_bytes(), [b'=' | b'+' | b'-' | b'@' | b'\'', ..]) && cell.parse::<f64>().is_err();
     let quoted = cell.bytes().any(|byte| matches!(byte, b'"' | b','));
     let marks = quoted && !matches!(kind, Type::Numbers | Type::Ids) && cell.contains('"');
     if marks {
@@ -134,11 +131,11 @@ fn guard(text: &mut String, from: usize, kind: Type) {
 }
 
 impl Sheet<'_> {
-    /// Prints `rows` rows. `write` adds the cells for a range of rows to a page.
+    /// Prints `rows` rows. `write` adds the cells of the rows that [`Page::next`] gives it.
     pub(crate) fn print(
         &self,
         rows: usize,
-        write: &(dyn Fn(Range<usize>, &mut Page<'_>) + Sync),
+        write: &(dyn Fn(&mut Page<'_>) + Sync),
         console: &mut Console<'_>,
     ) -> io::Result<()> {
         let names: Vec<&str> = self.columns.iter().map(|Column(name, _)| *name).collect();
@@ -154,13 +151,9 @@ impl Sheet<'_> {
         }
         let make = |range: Range<usize>| {
             let ends = Vec::with_capacity(range.len().saturating_mul(self.columns.len()));
-            let mut page = Page { sheet: self, text: room_for(&range), ends, column: 0 };
-            let mut end = range.start;
-            while end < range.end && page.text.len() < LONG {
-                let from = end;
-                end = end.saturating_add(STEP).min(range.end);
-                write(from..end, &mut page);
-            }
+            let mut page = Page { sheet: self, text: room_for(&range), ends, column: 0, rows: range };
+            write(&mut page);
+            let end = page.rows.start;
             (page, end)
         };
         let (mut pages, mut from, mut bytes) = (Vec::new(), 0, 0usize);

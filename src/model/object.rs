@@ -80,6 +80,8 @@ pub struct Object<'a> {
     broker: OnceCell<Option<BrokerView<'a>>>,
     record: OnceCell<Option<MetadataRecord<'a>>>,
     origin: OnceCell<Option<Origin>>,
+    /// The min.insync.replicas that its topic sets.
+    pub(super) min_isr: OnceCell<Option<i32>>,
 }
 
 impl<'a> Object<'a> {
@@ -92,6 +94,7 @@ impl<'a> Object<'a> {
             broker: OnceCell::new(),
             record: OnceCell::new(),
             origin: OnceCell::new(),
+            min_isr: OnceCell::new(),
         }
     }
 

@@ -84,7 +84,9 @@ impl Plan {
         }
         // The brace takes the place of the first comma.
         text[0] = b'{';
-        out.push_str(str::from_utf8(text.get(..length.max(1))?).ok().filter(|_| rest.left() == 0)?);
+        // UTF-8 is checked much faster in whole words.
+        let text = str::from_utf8(text.get(..=length | 15)?).ok()?;
+        out.push_str(text.get(..length.max(1)).filter(|_| rest.left() == 0)?);
         out.push('}');
         Some(tags)
     }

@@ -82,7 +82,6 @@ pub(crate) struct Step<'w, 'l> {
     pub(crate) batch: &'w Batch<'l>,
     pub(crate) record: &'w Record<'l>,
     pub(crate) content: &'w Content<'l>,
-    pub(crate) about: About<'l>,
     /// The topics seen so far.
     pub(crate) names: &'w TopicNames<'l>,
     /// The metadata transaction that it is in.
@@ -93,11 +92,15 @@ pub(crate) struct Step<'w, 'l> {
     pub(crate) time: Timestamp,
 }
 
-impl Step<'_, '_> {
+impl<'l> Step<'_, 'l> {
+    pub(crate) fn about(&self) -> About<'l> {
+        self.content.about(self.names, self.batch.header().epoch)
+    }
+
     /// Whether the record matches `query`, including through any voter or static config that it contains.
     pub(crate) fn is_about(&self, query: &Query) -> bool {
         let fits = |id: Id| query.fits(&self.names.about(id));
-        if query.fits(&self.about) {
+        if query.fits(&self.about()) {
             return true;
         }
         if let Content::Control(Ok(ControlReading { record: ControlRecord::Voters(set), .. })) = self.content {
@@ -127,7 +130,6 @@ pub(crate) fn look<'l, T>(
         batch: &batch,
         record: &record,
         content: &content,
-        about: content.about(names, batch.header().epoch),
         names,
         within: None,
         offset: origin.offset,

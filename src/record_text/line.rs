@@ -148,7 +148,7 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
             write!(f, "  {REDACTED}")?;
         } else {
             self.name(f)?;
-            let but = stands_in_name(&self.step.about);
+            let but = stands_in_name(&self.step.about());
             let fields = Fields { data: &decoded.data, but, reveal: self.reveal }.to_string();
             if !fields.is_empty() {
                 write!(f, "  {fields}")?;
@@ -178,7 +178,7 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
 
     /// Writes the subject's name. The record type already implies its kind.
     fn name(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.step.about.name() {
+        match self.step.about().name() {
             name if name.is_empty() || self.only_value => Ok(()),
             name => write!(f, " {}", Escaped(&name)),
         }
@@ -195,7 +195,7 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
 
     fn record(&self, f: &mut fmt::Formatter<'_>, value: &[u8], record: &MetadataRecord<'_>) -> fmt::Result {
         use MetadataRecord as R;
-        let mut but = stands_in_name(&self.step.about);
+        let mut but = stands_in_name(&self.step.about());
         self.name(f)?;
         match record {
             R::Config(r) => {

@@ -86,7 +86,7 @@ fn paths_lead_back_to_their_objects() {
             assert!(is_it, "{directory:?} {path}: {found:?}");
             let is_found = look(&log, at, &names, |step| {
                 // A ClearElrRecord changes partitions but names at most their topic.
-                step.is_about(&query) || (kind == Kind::Partition && step.about.id.is_none())
+                step.is_about(&query) || (kind == Kind::Partition && step.about().id.is_none())
             });
             assert_eq!(is_found, Some(true), "{directory:?} {path}");
         }

@@ -31,6 +31,9 @@ pub fn select(table: &Table<'_>, rows: Range<Row>, filters: &[Filter], go_on: Go
 }
 
 fn keep(table: &Table<'_>, mut rows: Range<Row>, filters: &[Filter]) -> Vec<Row> {
+    if filters.is_empty() {
+        return rows.collect();
+    }
     let mut kept = Vec::new();
     let mut cursor = table.cursor();
     while !rows.is_empty() {

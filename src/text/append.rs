@@ -53,7 +53,12 @@ impl Append for String {
     }
 
     fn id(&mut self, id: Uuid) -> &mut Self {
-        self.add(id.encode(&mut [0; 22]))
+        // UTF-8 is checked much faster in whole words.
+        let (mut padded, end) = ([0; 32], self.len() + 22);
+        let [text @ .., _, _, _, _, _, _, _, _, _, _] = &mut padded;
+        id.write(text);
+        self.add(str::from_utf8(&padded).unwrap_or_default()).truncate(end);
+        self
     }
 
     fn time(&mut self, time: Timestamp) -> &mut Self {

@@ -124,7 +124,7 @@ fn describe(at: RecordRef, world: &World) -> (String, String) {
     let names = TopicNames::of(world.state.image());
     let log = world.state.image().log();
     let words = look(log, at, &names, |step| {
-        (format!("offset {}", step.offset), format!("{} {}", kind(step), escape(&step.about.name())))
+        (format!("offset {}", step.offset), format!("{} {}", kind(step), escape(&step.about().name())))
     });
     words.unwrap_or_default()
 }

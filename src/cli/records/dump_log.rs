@@ -177,6 +177,10 @@ fn visible(text: &str) -> String {
 }
 
 impl Form for DumpLog {
+    fn fork(&self) -> Box<dyn Form> {
+        Box::new(Self::new(self.reveal, self.terminal))
+    }
+
     fn file(&mut self, file: &LogFile, out: &mut String) {
         let path = file.path();
         out.add("Dumping ").add(&self.path(path)).add("\n");

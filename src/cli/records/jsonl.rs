@@ -54,6 +54,10 @@ impl<K: PartialEq> Memo<K> {
 }
 
 impl Form for JsonLines {
+    fn fork(&self) -> Box<dyn Form> {
+        Box::new(Self { file: self.file.clone(), ..*self })
+    }
+
     fn file(&mut self, file: &LogFile, _: &mut String) {
         self.file.clear();
         add_string(&mut self.file, &file.path().to_string_lossy());
@@ -171,7 +175,7 @@ fn control_name(reading: &ControlReading<'_>) -> Option<&'static str> {
 
 impl Line<'_, '_, '_> {
     fn write(&self, file: &str, repeats: &mut Repeats, out: &mut String) {
-        let Step { batch, record, content, about, within, offset, .. } = self.step;
+        let Step { batch, record, content, within, offset, .. } = self.step;
         let position = if batch.is_inflated() { batch.position() } else { record.reference().position() };
         let value = record.value().unwrap_or_default();
         let frame = Frame::parse(value).ok();
@@ -188,7 +192,7 @@ impl Line<'_, '_, '_> {
         out.add(",\"offset\":").number(offset.0).add(",\"offsetInFile\":").number(record.offset().0);
         let alike = frame.filter(|_| !is_control).map(|frame| (record.timestamp(), frame.api_key, frame.version));
         out.push_str(repeats.head.text(alike, |out| self.head(frame, out)));
-        let object = about.query();
+        let object = self.step.about().query();
         if !hidden && !object.is_empty() {
             add_string(out.add(",\"object\":"), &object);
         }

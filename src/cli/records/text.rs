@@ -122,6 +122,10 @@ impl Text {
 }
 
 impl Form for Text {
+    fn fork(&self) -> Box<dyn Form> {
+        Box::new(Self::new(self.paint, self.reveal, self.noops, self.raw))
+    }
+
     fn file(&mut self, _: &LogFile, _: &mut String) {}
 
     fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {

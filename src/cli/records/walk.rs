@@ -3,6 +3,7 @@
 
 use super::jsonl::Repeats;
 use super::select::Selection;
+use crate::cli::pieces::{LONG, in_order, room_for};
 use crate::error::Place;
 use crate::ids::{Offset, Timestamp};
 use crate::image::Image;
@@ -12,20 +13,20 @@ use crate::problem::{Problem, Problems};
 use crate::record::{Frame, TopicRecord};
 use crate::record_text::transactions::Transactions;
 use crate::record_text::{Content, Step};
-use rayon::prelude::*;
 use std::io::{self, Write};
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Limits on the records formatted per round, by count and, since names can be long, by size.
-const AT_ONCE: usize = 1 << 12;
-const BYTES_AT_ONCE: u64 = 1 << 19;
-/// The number of records a thread formats at a time.
-const CHUNK: usize = 1 << 8;
+/// The most records that are framed before they are formatted.
+const AT_ONCE: usize = 1 << 16;
+/// Up to this many records are not worth other threads.
+const FEW: usize = 1 << 8;
 
 /// An output format, with a callback for each item of the walk.
 pub(super) trait Form: Sync {
+    /// A copy with which other threads format metadata records while this one prints.
+    fn fork(&self) -> Box<dyn Form>;
     /// Called at the start of a file.
     fn file(&mut self, file: &LogFile, out: &mut String);
     /// Called at the start of a batch that is shown.
@@ -159,31 +160,6 @@ struct Walk<'w, 'l, 'o> {
     selection: &'w Selection,
     to: &'w mut Printer<'o>,
     walked: Walked,
-    buffers: Buffers,
-}
-
-/// Lines waiting to be printed. Buffers are reused, because new ones cost a page fault every few lines.
-#[derive(Default)]
-struct Buffers {
-    full: Vec<String>,
-    empty: Vec<String>,
-}
-
-impl Buffers {
-    fn spare(&mut self) -> String {
-        self.empty.pop().unwrap_or_default()
-    }
-
-    fn print(&mut self, out: &mut dyn Write) -> io::Result<()> {
-        for mut text in self.full.drain(..) {
-            out.write_all(text.as_bytes())?;
-            text.clear();
-            if text.capacity() <= CHUNK << 11 && self.empty.len() < 2 * AT_ONCE / CHUNK {
-                self.empty.push(text);
-            }
-        }
-        Ok(())
-    }
 }
 
 impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
@@ -193,16 +169,7 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         transactions: &'w Transactions,
         to: &'w mut Printer<'o>,
     ) -> Self {
-        Self {
-            names,
-            transactions,
-            next_transaction: 0,
-            within: None,
-            selection,
-            to,
-            walked: Walked::default(),
-            buffers: Buffers::default(),
-        }
+        Self { names, transactions, next_transaction: 0, within: None, selection, to, walked: Walked::default() }
     }
 
     /// Enters the transaction that was open before the first batch, if any.
@@ -242,19 +209,17 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         if begun {
             self.to.say(|form, out| form.batch(batch, out))?;
         }
-        let (mut some, mut size): (Vec<Framed>, u64) = (Vec::new(), 0);
+        let mut some: Vec<Framed> = Vec::new();
         let mut records = batch.records();
-        while let (at, Some(record)) = (records.next_at(), records.next()) {
+        while let (at, Some(record)) = (records.next_at(), &records.next()) {
             match record {
                 Ok(record) => {
-                    self.learn(batch, &record);
-                    let within = self.enter(&record);
+                    self.learn(batch, record);
+                    let within = self.enter(record);
                     some.push((at, within));
-                    size = size.saturating_add(record.length().into());
-                    if some.len() == AT_ONCE || size >= BYTES_AT_ONCE {
+                    if some.len() == AT_ONCE {
                         self.records(batch, &some, &mut begun)?;
                         some.clear();
-                        size = 0;
                     }
                 }
                 // Legacy batches are already reported as a problem, and their records are not read.
@@ -262,57 +227,48 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
                 Err(fault) => {
                     self.records(batch, &some, &mut begun)?;
                     some.clear();
-                    self.buffers.print(self.to.out)?;
                     if batch.is_trusted() || (batch.counts() && !batch.is_cut()) {
-                        self.walked.problems.push(batch.fault(&fault));
+                        self.walked.problems.push(batch.fault(fault));
                     }
                     if begun {
-                        self.to.say(|form, out| form.fault(batch, &fault, out))?;
+                        self.to.say(|form, out| form.fault(batch, fault, out))?;
                     }
                 }
             }
         }
-        self.records(batch, &some, &mut begun)?;
-        self.buffers.print(self.to.out)
+        self.records(batch, &some, &mut begun)
     }
 
-    /// Formats records into buffers while printing the previous ones.
+    /// Formats records on all cores, and prints them in order.
     fn records(&mut self, batch: &Batch<'l>, some: &[Framed], begun: &mut bool) -> io::Result<()> {
-        let teller = Teller {
-            form: &*self.to.form,
-            names: &self.names,
-            transactions: self.transactions,
-            selection: self.selection,
-        };
-        // Control records are few, so one thread formats them in order.
-        let told: Vec<Told> = match some.len() <= CHUNK || batch.header().is_control() {
-            true => {
-                self.buffers.print(self.to.out)?;
-                vec![teller.tell(batch, some, self.buffers.spare())]
-            }
-            false => {
-                let chunks: Vec<_> = some.chunks(CHUNK).map(|some| (some, self.buffers.spare())).collect();
-                let make = || chunks.into_par_iter().map(|(some, spare)| teller.tell(batch, some, spare)).collect();
-                while_printing(|| self.buffers.print(self.to.out), make)?
-            }
-        };
-        for Told { parts, problems, shown, .. } in told {
+        let teller = Teller { names: &self.names, transactions: self.transactions, selection: self.selection };
+        let mut print = |to: &mut Printer<'_>, Told { parts, problems, shown, .. }| {
             self.walked.problems.extend(problems);
             self.walked.shown = self.walked.shown.saturating_add(shown);
             for part in parts {
-                if !*begun {
-                    self.to.say(|form, out| form.batch(batch, out))?;
-                    *begun = true;
+                if !std::mem::replace(begun, true) {
+                    to.say(|form, out| form.batch(batch, out))?;
                 }
                 match part {
                     Part::Lines(lines) => {
-                        let mut before = String::new();
-                        self.to.form.before_lines(&mut before);
-                        self.buffers.full.extend([before, lines].into_iter().filter(|text| !text.is_empty()));
+                        to.say(|form, out| form.before_lines(out))?;
+                        to.out.write_all(lines.as_bytes())?;
                     }
-                    Part::Counted(offset, time) => self.to.form.count(offset, time),
+                    Part::Counted(offset, time) => to.form.count(offset, time),
                 }
             }
+            Ok(())
+        };
+        if some.len() > FEW && !batch.header().is_control() {
+            let form = self.to.form.fork();
+            let make = |rows| teller.tell(&*form, batch, some, rows);
+            return in_order(0..some.len(), &make, &mut |told, _| print(self.to, told));
+        }
+        let mut next = 0;
+        while next < some.len() {
+            let (told, end) = teller.tell(&*self.to.form, batch, some, next..some.len());
+            print(self.to, told)?;
+            next = end;
         }
         Ok(())
     }
@@ -362,15 +318,16 @@ enum Part {
 
 /// The context shared by the threads that format records.
 struct Teller<'w, 'l> {
-    form: &'w dyn Form,
     names: &'w TopicNames<'l>,
     transactions: &'w Transactions,
     selection: &'w Selection,
 }
 
 impl<'l> Teller<'_, 'l> {
-    fn tell(&self, batch: &Batch<'l>, some: &[Framed], spare: String) -> Told {
-        let mut told = Told { spare, ..Told::default() };
+    /// Formats at least the first of `rows`, and returns where it stopped.
+    fn tell(&self, form: &dyn Form, batch: &Batch<'l>, all: &[Framed], rows: Range<usize>) -> (Told, usize) {
+        let some = all.get(rows.clone()).unwrap_or_default();
+        let mut told = Told { spare: room_for(&rows), ..Told::default() };
         let in_checkpoint = batch.in_checkpoint().then(|| {
             let file = batch.file();
             let end = file.kind().end().map_or(Offset(-1), |end| end.plus(-1));
@@ -378,7 +335,10 @@ impl<'l> Teller<'_, 'l> {
         });
         let (at, index) = some.first().map(|(at, _)| *at).unwrap_or_default();
         let mut records = batch.records().from(at, index);
-        for (_, within) in some {
+        for (row, (_, within)) in rows.clone().zip(some) {
+            if matches!(told.parts.last(), Some(Part::Lines(lines)) if lines.len() >= LONG) {
+                return (told, row);
+            }
             let Some(Ok(record)) = &records.next() else { break };
             let content = Content::of(batch, record);
             if batch.is_trusted() || batch.counts() {
@@ -399,17 +359,16 @@ impl<'l> Teller<'_, 'l> {
                 batch,
                 record,
                 content: &content,
-                about: content.about(self.names, batch.header().epoch),
                 names: self.names,
                 within: within.and_then(|n| self.transactions.get(n)),
                 offset,
                 time,
             };
             if self.selection.wants(&step) {
-                told.add(&step, self.form);
+                told.add(&step, form);
             }
         }
-        told
+        (told, rows.end)
     }
 }
 
@@ -426,17 +385,4 @@ impl Told {
             self.parts.push(Part::Lines(lines));
         }
     }
-}
-
-/// Runs `make` on other threads while this one prints, since writing to a pipe can block.
-fn while_printing<T: Send>(
-    print: impl FnOnce() -> io::Result<()>,
-    make: impl FnOnce() -> Vec<T> + Send,
-) -> io::Result<Vec<T>> {
-    let mut made = Vec::new();
-    rayon::in_place_scope(|scope| {
-        scope.spawn(|_| made = make());
-        print()
-    })?;
-    Ok(made)
 }

@@ -166,6 +166,7 @@ fn is_under(partition: &Partition, min: i32) -> bool {
 
 fn min_isr<'a>(object: &Object<'a>, derived: &Derived<'a>) -> Option<(i32, ConfigSource, &'a Partition)> {
     let (topic, partition) = (object.topic()?, object.partition()?);
-    let (min, source) = derived.min_isr().value(topic, partition);
+    let of_topic = *object.min_isr.get_or_init(|| derived.min_isr().of_topic(topic));
+    let (min, source) = derived.min_isr().resolve(of_topic, partition.leader().0);
     Some((min, source, partition))
 }

@@ -244,9 +244,9 @@ fn about(tree: &Tree<'_>, node: &Node) -> Fields {
 /// The object of a record, as an unescaped history query.
 fn object_of(at: RecordRef, world: &World) -> Option<String> {
     let names = TopicNames::of(world.state.image());
-    let object = look(world.state.image().log(), at, &names, |step| match &step.about.id {
-        Some(id) => id.path(step.about.topic.map(Text::to_str).as_deref()),
-        None => step.about.query(),
+    let object = look(world.state.image().log(), at, &names, |step| match &step.about().id {
+        Some(id) => id.path(step.about().topic.map(Text::to_str).as_deref()),
+        None => step.about().query(),
     });
     object.filter(|object| !object.is_empty())
 }

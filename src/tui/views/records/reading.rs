@@ -181,11 +181,11 @@ pub(super) fn cells(step: &Step<'_, '_>, secrets: Secrets) -> [String; 6] {
         _ => "-".to_owned(),
     };
     let words = kind(step);
-    let about = match step.about.kind {
+    let about = match step.about().kind {
         None => "-".to_owned(),
         // `partition change` says what it is.
-        Some(kind) if words.contains(kind.name()) => escape(&step.about.name()).into_owned(),
-        Some(_) => escape(&step.about.words()).into_owned(),
+        Some(kind) if words.contains(kind.name()) => escape(&step.about().name()).into_owned(),
+        Some(_) => escape(&step.about().words()).into_owned(),
     };
     let line = Line { step, reveal: secrets == Secrets::Revealed, paint: Plain, only_value: true };
     let epoch = step.batch.header().epoch.to_string();
