@@ -8,7 +8,7 @@ use super::json;
 use super::outcome::{Answer, Outcome, complain};
 use super::unread::{MOST, Unread};
 use crate::audit::{Audit, Effort, Parameters, is_of_copy};
-use crate::diagnosis::look;
+use crate::diagnosis::{defer_to_plan, look};
 use crate::error::Result;
 use crate::image::State;
 use crate::log::Log;
@@ -130,6 +130,10 @@ pub(crate) fn run(args: &InfoArgs, common: &Common, console: &mut Console<'_>) -
         .map(|states| Comparison::of(&paths, states, &common.options(), common.reveal, is_partial));
     let all = comparison.as_ref().map_or_else(|| Kin::by_id(&copies), Kin::of);
     let all = overview::complete(all, copies.len());
+    for at in all.iter().flat_map(|kin| &kin.compared).flat_map(|answer| &answer.repairs) {
+        let Some(Report { subject, diagnosis, .. }) = copies.get_mut(*at) else { continue };
+        diagnosis.problems.iter_mut().for_each(|cause| defer_to_plan(&mut cause.problem, Path::new(&subject.path)));
+    }
     let problems = |copies: &[Report]| -> Vec<Severity> {
         let causes = copies.iter().flat_map(|copy| &copy.diagnosis.problems).map(|cause| cause.problem.severity);
         causes.chain(all.iter().filter_map(|kin| kin.compared.as_ref()?.severity)).collect()

@@ -152,8 +152,16 @@ pub fn merge_copies<'a>(copies: impl Iterator<Item = &'a mut Diagnosis>, repaire
     covered
 }
 
+/// Refers to the plan that repairs `folder`. Steps that are right for a copy alone can lose what only that copy has.
+pub fn defer_to_plan(problem: &mut Problem, folder: &Path) {
+    if is_repaired(problem, &[folder]) {
+        let what = "Start no node yet. Follow the steps of `kraftlens compare` for these copies.".to_owned();
+        problem.steps = vec![Step { when: None, what }];
+    }
+}
+
 /// Whether a problem goes away when the logs or identities of these directories are repaired.
-pub fn is_repaired(problem: &Problem, repaired: &[&Path]) -> bool {
+fn is_repaired(problem: &Problem, repaired: &[&Path]) -> bool {
     let file = problem.place.file.as_ref().filter(|file| repaired.iter().any(|dir| file.starts_with(dir)));
     let is_damage = problem.evidence.is_none() && problem.severity == Severity::Error;
     file.is_some_and(|file| {

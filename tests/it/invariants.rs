@@ -1,6 +1,6 @@
 //! What must hold for the diagnosis of any directory, and for real clusters at every moment of their restarts.
 
-use crate::cli::{arg, kraftlens};
+use crate::cli::{arg, json_of, kraftlens};
 use crate::started::copy_folder;
 use crate::support::{project, samples, walk};
 use kraftlens::audit::{Effort, Parameters};
@@ -488,4 +488,24 @@ fn a_zeroed_page_is_one_problem_that_loses_everything_from_its_first_batch() {
 fn a_missing_identity_does_not_change_how_the_cluster_is_judged() {
     let remove = |node: &Path| fs::remove_file(node.join("meta.properties")).unwrap();
     assert_eq!(codes(&changed(&case("restarts/kafka-3.5.2/k3"), remove)), ["no-identity"]);
+}
+
+/// Alone, each damaged node is advised to start the others first. Two of them would then elect a truncated log.
+#[test]
+fn the_plan_for_all_copies_replaces_the_steps_for_one() {
+    for damaged in [&["n1", "n2"][..], &["n1", "n2", "n3"]] {
+        audited(THREE_VOTERS, |all| {
+            for node in damaged {
+                let file = all.join(node).join(METADATA).join("00000000000000000000.log");
+                let mut bytes = fs::read(&file).unwrap();
+                bytes[700] ^= 0xff;
+                fs::write(file, bytes).unwrap();
+            }
+            for [command, flag] in [["info", "-ojson"], ["info", "--all"], ["audit", "-ojson"], ["audit", "--all"]] {
+                let has_own = |path: &Path| kraftlens([command, arg(path), flag]).out.contains(Step::LEADERLESS);
+                assert!(!has_own(all) && has_own(&all.join("n1")), "{command} {flag} {damaged:?}");
+            }
+            assert_eq!(json_of(&["info", arg(all)])["copies"][0]["problems"][0]["code"], "crc-mismatch");
+        });
+    }
 }

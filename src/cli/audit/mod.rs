@@ -14,7 +14,7 @@ use super::outcome::{Answer, Failure, Outcome, complain, usage};
 use super::preflight::release;
 use super::unread::closed_words;
 use crate::audit::{Audit, Baseline, Effort, Parameters, is_of_copy};
-use crate::diagnosis::{Cause, Diagnosis, is_repaired, judged, look, merge_copies, wait_for_leader};
+use crate::diagnosis::{Cause, Diagnosis, defer_to_plan, judged, look, merge_copies, wait_for_leader};
 use crate::error::{Error, ErrorKind, Place, Result};
 use crate::ids::Timestamp;
 use crate::image::State;
@@ -23,7 +23,7 @@ use crate::log::Log;
 use crate::overview::{Comparison, Kin, namesakes};
 use crate::page::{Page, Row, Tone, test_for};
 use crate::preflight::Given;
-use crate::problem::{Problem, Severity, Step};
+use crate::problem::{Problem, Severity};
 use crate::text::{Thousands, counted, parse_time};
 use clap::{Args, ValueEnum};
 use std::collections::BTreeSet;
@@ -110,13 +110,12 @@ struct Audited {
 }
 
 impl Audited {
-    /// Its problems. Steps that are right for a copy alone can lose what only that copy has, so the plan replaces them.
+    /// Its problems, without steps that contradict the plan.
     fn problems(&self) -> Vec<Problem> {
         let mut all = judged(&self.audit);
         let folder = self.audit.state.image().log().folder().unwrap_or(&self.path);
-        for problem in all.iter_mut().filter(|problem| self.has_plan && is_repaired(problem, &[folder])) {
-            let what = "Start no node yet. Follow the steps of `kraftlens compare` for these copies.".to_owned();
-            problem.steps = vec![Step { when: None, what }];
+        if self.has_plan {
+            all.iter_mut().for_each(|problem| defer_to_plan(problem, folder));
         }
         all
     }

@@ -543,7 +543,8 @@ impl<'a> Names<'a> {
         let words = format!("Start {nodes} {holder} first: offsets {from} to {to} are on no other voter.");
         let why =
             format!("nodes {} could elect a leader without these records, and they would be lost", listed(without));
-        let answer = Answer::new(Severity::Error, words).why(why).step(self.save_all());
+        let answer =
+            Answer::new(Severity::Error, words).repairs(&self.truncated(without)).why(why).step(self.save_all());
         if empty.is_empty() {
             return answer
                 .step(format!("start {nodes} {holder} and one other voter; start the rest when they have a leader"));

@@ -122,6 +122,12 @@ impl<'a> Names<'a> {
         recovery.ok().map(|recovery| recovery.end)
     }
 
+    /// The copies of these nodes that Kafka truncates at startup, and then refills from the leader.
+    pub(super) fn truncated(&self, nodes: &[NodeId]) -> Vec<usize> {
+        let copies = self.voting().filter(|copy| self.node(*copy).is_some_and(|node| nodes.contains(&node)));
+        copies.filter(|copy| self.kept(*copy).is_some_and(|kept| kept < self.end(*copy))).collect()
+    }
+
     /// What stops a controller that reads all of a copy.
     fn stopped_by(&self, at: usize) -> Option<&'a Problem> {
         let state = self.states.get(at)?;
