@@ -509,3 +509,13 @@ fn the_plan_for_all_copies_replaces_the_steps_for_one() {
         });
     }
 }
+
+#[test]
+fn a_problem_between_copies_is_in_sarif_and_junit() {
+    for (name, count) in [("NB-12-an-empty-disk-beside-a-lagging-one", 1), (THREE_VOTERS, 0)] {
+        for (format, mark) in [("sarif", r#""ruleId": "compare""#), ("junit", r#"type="compare""#)] {
+            let ran = kraftlens(["audit", arg(&case(name)), "-o", format]);
+            assert_eq!(ran.out.matches(mark).count(), count, "{name} {format}");
+        }
+    }
+}

@@ -14,10 +14,10 @@ pub(super) fn write(all: &[Audited], parameters: &Parameters, fail_on: FailOn, o
     writeln!(out, r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;
     writeln!(out, r#"<testsuites name="kraftlens audit">"#)?;
     for audited in all {
-        let problems = audited.problems();
+        let problems: Vec<Problem> = audited.between.iter().cloned().chain(audited.problems()).collect();
         let read: BTreeSet<Code> = audited.audit.read.counts().map(|count| count.0).collect();
         let (mut cases, mut tests, mut failures) = (String::new(), 0u64, 0u64);
-        for code in read.into_iter().chain(rules.iter().copied()) {
+        for code in audited.between.iter().map(|problem| problem.code).chain(read).chain(rules.iter().copied()) {
             let found: Vec<&Problem> = problems.iter().filter(|problem| problem.code == code).collect();
             let failed = found.iter().any(|problem| fail_on.counts(problem.severity));
             tests = tests.saturating_add(1);

@@ -23,7 +23,7 @@ use crate::log::Log;
 use crate::overview::{Comparison, Kin, namesakes};
 use crate::page::{Page, Row, Tone, test_for};
 use crate::preflight::Given;
-use crate::problem::{Problem, Severity};
+use crate::problem::{Code, Problem, RuleCode, Severity};
 use crate::text::{Thousands, counted, parse_time};
 use clap::{Args, ValueEnum};
 use std::collections::BTreeSet;
@@ -107,7 +107,12 @@ struct Audited {
     audit: Audit,
     /// Whether the comparison of the copies has a plan to repair this one.
     has_plan: bool,
+    /// What is wrong between the copies of its cluster. Only the copy that represents the cluster has it.
+    between: Option<Problem>,
 }
+
+/// The code of a problem between copies: the command that has the details.
+const COMPARE: Code = Code::Rule(RuleCode { id: "compare", severity: Severity::Error });
 
 impl Audited {
     /// Its problems, without steps that contradict the plan.
@@ -129,7 +134,7 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
         Ok(log) => {
             let audit = look(&log, &parameters, Effort::Full, &());
             audit.iter().for_each(|audit| common.warnings.add(audit.shown()));
-            all.extend(audit.map(|audit| Audited { path: path.to_owned(), audit, has_plan: false }));
+            all.extend(audit.map(|audit| Audited { path: path.to_owned(), audit, has_plan: false, between: None }));
         }
         Err(error) => {
             complain(&error, console.err);
@@ -162,6 +167,11 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
     }
     for (at, audited) in all.iter_mut().enumerate() {
         audited.has_plan = clusters.iter().flat_map(|kin| &kin.compared).any(|answer| answer.repairs.contains(&at));
+        audited.between = clusters.iter().find(|kin| kin.copies.first() == Some(&at)).and_then(|kin| {
+            let answer = kin.compared.as_ref()?;
+            let problem = Problem::new(COMPARE, Place::file(args.paths.first()?.as_path()), &answer.headline);
+            Some(Problem { severity: answer.severity?, steps: answer.steps.clone(), ..problem })
+        });
     }
     if let Some(path) = &args.write_baseline {
         let baseline = Baseline::of(all.iter().map(|audited| &audited.audit)).to_json()?;
@@ -231,7 +241,7 @@ fn page(all: &[Audited], clusters: &[Kin], comparison: Option<&Comparison>, args
                 let rows = covered.iter().map(|Cause { problem, .. }| {
                     Row::new(problem.code.as_str(), format!("{}: {}", problem.place, problem.summary))
                 });
-                page.finding(severity, &answer.headline, rows.chain(answer.rows()).collect(), "compare");
+                page.finding(severity, &answer.headline, rows.chain(answer.rows()).collect(), COMPARE.as_str());
             }
             (None, Some(answer)) if problems == 0 => page.line(&answer.headline, None),
             (None, _) => {}

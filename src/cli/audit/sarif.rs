@@ -3,7 +3,7 @@
 //! Written by hand: a few of its many objects are enough here, and the crate for it builds hundreds of types
 //! from the schema each time.
 
-use super::Audited;
+use super::{Audited, COMPARE};
 use crate::audit::rule;
 use crate::error::Place;
 use crate::problem::{Code, Problem, Severity, Witness};
@@ -120,7 +120,7 @@ pub(super) fn write(all: &[Audited], out: &mut dyn Write) -> io::Result<()> {
 
 impl Run {
     fn of(audited: &Audited) -> Self {
-        let problems = audited.problems();
+        let problems: Vec<Problem> = audited.between.iter().cloned().chain(audited.problems()).collect();
         let codes: BTreeSet<Code> = problems.iter().map(|problem| problem.code).collect();
         Self {
             tool: Tool {
@@ -138,8 +138,9 @@ impl Run {
 impl Descriptor {
     fn of(code: Code) -> Self {
         let rule = rule(code);
-        let title = rule.map_or_else(|| code.meaning(), |rule| rule.title);
-        let meaning = rule.map_or_else(|| code.meaning(), |rule| rule.meaning);
+        let own = if code == COMPARE { "A problem between the copies of one cluster." } else { code.meaning() };
+        let title = rule.map_or(own, |rule| rule.title);
+        let meaning = rule.map_or(own, |rule| rule.meaning);
         Self {
             id: code.as_str(),
             short_description: message(title),
