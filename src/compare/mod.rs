@@ -416,7 +416,7 @@ fn cluster(members: &[usize], copies: &[Copy<'_>], options: Option<&Options>) ->
         history.inside_batch = inside_batch(history, copies);
     }
     let best = best(&histories, &forks, copies)?;
-    let at_stake = at_stake(best.copy, members, copies);
+    let at_stake = at_stake(best.copy, &histories, copies);
     let logs = members.iter().filter_map(|at| Some((*at, copies.get(*at)?.log)));
     let logs: Vec<(usize, &Log)> = logs.collect();
     let checkpoints = options.map(|options| checkpoints::unequal(&logs, options)).unwrap_or_default();
@@ -591,23 +591,31 @@ fn is_agreed(history: &History, forks: &[Fork]) -> bool {
 
 /// Finds records that a majority of the voters lacks, and that are lost if it elects a leader.
 // Kafka: KAFKA-14205; a voter grants its vote based on the log that it has now.
-fn at_stake(best: usize, members: &[usize], copies: &[Copy<'_>]) -> Option<AtStake> {
-    let best = copies.get(best)?;
+fn at_stake(keep: usize, histories: &[History], copies: &[Copy<'_>]) -> Option<AtStake> {
+    let best = copies.get(keep)?;
     let votes = Votes::of(best);
-    let nodes = |wanted: &dyn Fn(&Copy<'_>) -> bool| -> BTreeSet<NodeId> {
-        let all = members.iter().filter_map(|at| copies.get(*at));
-        all.filter(|copy| wanted(copy)).filter_map(|copy| votes.voter(copy)).collect()
+    // Each copy, and how much of the best log it has. The tail of an older epoch does not count, however long it is.
+    let mut all = Vec::new();
+    for history in histories {
+        for copy in members_of(history, copies) {
+            let is_stale = copy.epoch < best.epoch && !history.copies.contains(&keep);
+            let fork = is_stale.then(|| parting(best.log, copy.log)).flatten();
+            all.push((copy, fork.map_or(copy.kept, |fork| fork.min(copy.kept))));
+        }
+    }
+    let nodes = |wanted: &dyn Fn(&Copy<'_>, Offset) -> bool| -> BTreeSet<NodeId> {
+        all.iter().filter(|(copy, end)| wanted(copy, *end)).filter_map(|(copy, _)| votes.voter(copy)).collect()
     };
-    let holders = nodes(&|copy| copy.kept >= best.kept);
-    let without: Vec<NodeId> = nodes(&|copy| copy.kept < best.kept).difference(&holders).copied().collect();
+    let holders = nodes(&|_, end| end >= best.kept);
+    let without: Vec<NodeId> = nodes(&|_, end| end < best.kept).difference(&holders).copied().collect();
     if holders.is_empty() || without.len() <= votes.voters.len().div_euclid(2) {
         return None;
     }
-    let empty: Vec<NodeId> = nodes(&|copy| copy.end == Offset(0)).difference(&holders).copied().collect();
-    let ends = members.iter().filter_map(|at| copies.get(*at)).map(|copy| copy.kept);
-    let from = ends.filter(|end| *end < best.kept).max()?;
+    let empty: Vec<NodeId> = nodes(&|copy, _| copy.end == Offset(0)).difference(&holders).copied().collect();
+    let lagging = all.iter().filter(|(copy, _)| votes.voter(copy).is_some_and(|id| without.contains(&id)));
+    let from = lagging.map(|(_, end)| *end).max()?;
     // After any stop, the last node has a few extra records: no-ops and those of its own shutdown.
-    let is_damaged = members.iter().filter_map(|at| copies.get(*at)).any(|copy| copy.errors > 0);
+    let is_damaged = all.iter().any(|(copy, _)| copy.errors > 0);
     let is_stop = !is_damaged && Shutdown::of(best.log).is_some_and(|stop| stop.begin <= from);
     let matters = |record: &crate::log::Record<'_>| {
         !(is_stop && DecodedRecord::of(best.log, record).record().is_some_and(|record| Shutdown::writes(record)))

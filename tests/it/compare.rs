@@ -330,6 +330,29 @@ fn a_voter_that_came_back_empty_must_not_start_first() {
     assert!(!warns(&[Node::new(1).state(), node(2, 9).state(), far()]));
 }
 
+/// Nodes 2 and 3 committed offsets 3 and 4 in epoch 2, while node 1 wrote on alone in epoch 1.
+#[test]
+fn a_long_tail_of_an_older_epoch_does_not_hold_the_newer_records() {
+    let voters = [1, 2, 3];
+    let old = |id| Node::new(id).leader(1, 1, &voters, &voters).noops(1, 2);
+    let new = |id| old(id).leader(2, 2, &voters, &[2, 3]).level(2, 21);
+    let with = |third: Node| only(&compare(&[old(1).noops(1, 9), new(2), third].map(Node::state))).at_stake.clone();
+    let found = with(Node::new(3)).unwrap();
+    assert_eq!((found.from, found.to, found.holders), (Offset(3), Offset(4), vec![NodeId(2)]));
+    assert_eq!(with(new(3)), None);
+}
+
+#[test]
+fn records_on_a_node_without_a_vote_are_still_at_stake() {
+    let voters = [1, 2, 3];
+    let short = |id| Node::new(id).leader(1, 1, &voters, &voters);
+    let from = |other| {
+        let nodes = [short(1).level(1, 21).noops(1, 1), short(2), short(3), short(other).level(1, 21)];
+        only(&compare(&nodes.map(Node::state))).at_stake.as_ref().map(|found| found.from)
+    };
+    assert_eq!([7, 2].map(from), [Some(Offset(1)), None]);
+}
+
 /// Which of two copies is to be kept.
 fn kept(copies: [State; 2]) -> usize {
     only(&compare(&copies)).best.copy
