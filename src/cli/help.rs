@@ -54,7 +54,8 @@ The exit status means the same for every command:
   2  could not do it: wrong usage, unreadable input, no such object
 
 --fail-on is the lowest severity that counts: error, warning, info or never.
-The default is warning for audit, verify and disks, and never for info.
+The default is warning for audit, verify and disks. Without it, info gives 1
+only if files are damaged or a node cannot start safely.
 
 --strict gives 2 as soon as any data is damaged or unknown. A command that would
 say \"equal\" or \"yes\" also gives 2 when such data may hide the opposite.

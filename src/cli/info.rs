@@ -14,7 +14,7 @@ use crate::image::State;
 use crate::log::Log;
 use crate::overview::{self, Comparison, Copy, Extras, Kin, Report, namesakes};
 use crate::page::Page;
-use crate::problem::Severity;
+use crate::problem::{Code, Problem};
 use crate::text::shell_word;
 use clap::{Args, ValueEnum};
 use std::path::{Path, PathBuf};
@@ -25,7 +25,8 @@ use std::sync::Arc;
 /// Prints the state of the cluster, the cause of any trouble and the fix, in at most 15 lines. If PATH contains several
 /// nodes, all of them are read and compared.
 ///
-/// By default only damaged files give exit status 1. For monitoring, use --fail-on or `kraftlens audit`.
+/// By default the exit status is 1 only if files are damaged or a node cannot start safely. For monitoring, use
+/// --fail-on or `kraftlens audit`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -42,8 +43,8 @@ pub(crate) struct InfoArgs {
     all: bool,
 
     /// Exit with 1 for problems of this severity or worse
-    #[arg(long, value_enum, value_name = "SEVERITY", default_value_t = FailOn::Never)]
-    fail_on: FailOn,
+    #[arg(long, value_enum, value_name = "SEVERITY")]
+    fail_on: Option<FailOn>,
 
     #[command(flatten)]
     pub(crate) at: At,
@@ -64,7 +65,7 @@ enum InfoFormat {
 impl InfoArgs {
     /// The default arguments for a path.
     pub(crate) fn of(path: PathBuf) -> Self {
-        Self { path, all: false, fail_on: FailOn::Never, at: At::default(), format: InfoFormat::Text }
+        Self { path, all: false, fail_on: None, at: At::default(), format: InfoFormat::Text }
     }
 }
 
@@ -134,24 +135,29 @@ pub(crate) fn run(args: &InfoArgs, common: &Common, console: &mut Console<'_>) -
         let Some(Report { subject, diagnosis, .. }) = copies.get_mut(*at) else { continue };
         diagnosis.problems.iter_mut().for_each(|cause| defer_to_plan(&mut cause.problem, Path::new(&subject.path)));
     }
-    let problems = |copies: &[Report]| -> Vec<Severity> {
-        let causes = copies.iter().flat_map(|copy| &copy.diagnosis.problems).map(|cause| cause.problem.severity);
-        causes.chain(all.iter().filter_map(|kin| kin.compared.as_ref()?.severity)).collect()
-    };
+    // Cluster problems come from the newest copy; in the others they may be out of date.
+    let older: Vec<usize> = all.iter().flat_map(|kin| kin.copies.iter().skip(1)).copied().collect();
+    let own = copies.iter().enumerate().flat_map(|(at, copy)| {
+        let is_newest = !older.contains(&at);
+        copy.diagnosis.problems.iter().filter(move |cause| match args.fail_on {
+            Some(_) => is_newest || is_of_copy(&cause.problem),
+            None => concerns_start(&cause.problem),
+        })
+    });
+    let between = all.iter().filter_map(|kin| kin.compared.as_ref()?.severity);
+    let worst = own.map(|cause| cause.problem.severity).chain(between).max();
+    outcome.negative = worst.is_some_and(|worst| args.fail_on.unwrap_or(FailOn::Error).counts(worst));
     if args.format == InfoFormat::Json {
-        outcome.negative = problems(&copies).into_iter().any(|severity| args.fail_on.counts(severity));
         let path = args.path.to_string_lossy();
         let document = Document { path, copies: &copies, comparison: comparison.as_ref(), unread: &unread };
         json::print(&document, console)?;
         return Ok(outcome);
     }
-    // Cluster problems come from the newest copy; in the others they may be out of date.
-    for at in all.iter().flat_map(|kin| kin.copies.iter().skip(1)) {
+    for at in &older {
         if let Some(copy) = copies.get_mut(*at) {
             copy.diagnosis.problems.retain(|cause| is_of_copy(&cause.problem));
         }
     }
-    outcome.negative = problems(&copies).into_iter().any(|severity| args.fail_on.counts(severity));
     let mut sorted = overview::sort(&copies, &all);
     if args.all || comparison.is_none() {
         overview::part(&mut sorted, &common.options());
@@ -171,6 +177,12 @@ pub(crate) fn run(args: &InfoArgs, common: &Common, console: &mut Console<'_>) -
     }
     console.show(&page)?;
     Ok(outcome)
+}
+
+/// Whether a problem concerns the start of this node. The release that wrote an unknown record can read it.
+fn concerns_start(problem: &Problem) -> bool {
+    is_of_copy(problem)
+        && !matches!(problem.code, Code::MarkedVoter | Code::UnknownRecordType | Code::UnknownRecordVersion)
 }
 
 /// Suggests what to run next.

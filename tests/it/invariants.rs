@@ -519,3 +519,18 @@ fn a_problem_between_copies_is_in_sarif_and_junit() {
         }
     }
 }
+
+#[test]
+fn info_fails_whenever_a_node_cannot_start_safely() {
+    let folder = tempfile::tempdir().unwrap();
+    copy_folder(&samples().join("kafka-4.4.0-dynamic/broker-1"), folder.path());
+    fs::create_dir(folder.path().join("d1/__cluster_metadata-0.bak")).unwrap();
+    let statuses = |path: &Path| {
+        ["-otext", "-ojson", "--fail-on=error", "--fail-on=never"]
+            .map(|flag| kraftlens(["info", arg(path), flag]).status)
+    };
+    assert_eq!(statuses(folder.path()), [1, 1, 1, 0]);
+    assert_eq!(statuses(&case("NB-12-an-empty-disk-beside-a-lagging-one")), [1, 1, 1, 0]);
+    // A broker is down, but this node can start.
+    assert_eq!(statuses(&samples().join("kafka-4.3.1-dynamic/controller-3001")), [0, 0, 1, 0]);
+}

@@ -308,7 +308,7 @@ fn br_14_the_offsets_decide_inside_a_batch() {
     assert_eq!(quota.len(), 1, "{}", case.says("one quota"));
     let quota = case.field(&format!("/image/clientQuotas/user(alice)/{}", quota[0]), "value");
     assert_eq!(quota, 1024.0, "{}", case.says("quota of alice"));
-    case.info_says(0, &["snapshot-inside-batch"]);
+    case.info_says(1, &["snapshot-inside-batch"]);
 }
 
 /// The node as it is comes first, though its log is shorter than the one from before it was formatted again.

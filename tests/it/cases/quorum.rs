@@ -147,6 +147,6 @@ fn br_38_what_the_disk_with_the_log_says_of_itself() {
     }
     // Disks without a log are named, and what holds the log is found from above.
     let ran = kraftlens(["info", "--all", arg(&input("BR-38-identity-mismatch/node-1001"))]);
-    assert_eq!(ran.status, 0, "{}", case.says("from the node's folder"));
+    assert_eq!(ran.status, 1, "{}", case.says("from the node's folder"));
     assert!(ran.out.contains("LlXnk0FXT5CWQ-AJF7_A0A"), "{}", case.says("its directory"));
 }

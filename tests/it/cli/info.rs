@@ -10,7 +10,7 @@ fn a_cluster_that_is_well_fits_fifteen_lines() {
     for path in [
         cases.join("RF-01-cluster-that-was-stopped/three-nodes-stopped"),
         cases.join("RF-08-metadata-log-left-out/just-formatted"),
-        cases.join("RF-11-last-election-on-one-node/one-has-more"),
+        cases.join("RF-11-last-election-on-one-node/stopped-in-turn"),
         samples().join("kafka-3.9.2-static/before-upgrade-controller-3001"),
         samples().join("kafka-4.3.1-dynamic"),
         samples().join("kafka-4.4.0-dynamic"),
