@@ -17,13 +17,18 @@ pub(super) fn page(report: &Report, problems: &[Problem], other: Option<&Cause>)
     let files = counted(Thousands(totals.files), "file", "files");
     let causes = Cause::group(problems.to_vec()).len();
     let worst = problems.iter().map(|problem| problem.severity).max();
+    let shown = shown(problems);
+    let symptoms = shown.iter().filter(|problem| problem.severity > Severity::Info).count();
+    let below = if symptoms > causes { format!(", with {symptoms} symptoms below") } else { String::new() };
     match (causes, totals.files) {
         (0, 1) => page.line("The file is intact.", Tone::Heading),
         (0, _) => page.line(format!("All {files} are intact."), Tone::Heading),
-        _ => page.line(format!("{} in {files}", counted(causes, "problem", "problems")), worst.and_then(Tone::of)),
+        _ => {
+            page.line(format!("{} in {files}{below}", counted(causes, "problem", "problems")), worst.and_then(Tone::of))
+        }
     }
     page.other_problem(other);
-    list(problems, report, &mut page);
+    list(&shown, report, &mut page);
     page.gap();
     page.rows(checked(report));
     page.gap();
@@ -34,9 +39,10 @@ pub(super) fn page(report: &Report, problems: &[Problem], other: Option<&Cause>)
 }
 
 /// Thousands of similar problems usually have one cause, so only the first of each kind are shown.
-fn list(problems: &[Problem], report: &Report, page: &mut Page) {
+fn shown(problems: &[Problem]) -> Vec<&Problem> {
     const SHOWN: u64 = 5;
-    let mut shown: BTreeMap<(Code, Severity), u64> = BTreeMap::new();
+    let mut shown = Vec::new();
+    let mut counts: BTreeMap<(Code, Severity), u64> = BTreeMap::new();
     // A damaged snapshot is one problem with one fix, however much is wrong in it.
     let mut damaged = BTreeSet::new();
     let is_cut = problems.iter().any(|problem| problem.code == Code::MissingEnd);
@@ -48,12 +54,20 @@ fn list(problems: &[Problem], report: &Report, page: &mut Page) {
             continue;
         }
         damaged.extend(snapshot.filter(|_| problem.severity == Severity::Error && problem.code.is_damage()));
-        let count = shown.entry((problem.code, problem.severity)).or_default();
+        let count = counts.entry((problem.code, problem.severity)).or_default();
         *count = count.saturating_add(1);
         if *count <= SHOWN {
-            page.gap();
-            page.problem(problem, report.folder.as_deref());
+            shown.push(problem);
         }
+    }
+    shown
+}
+
+/// Lists these problems, and counts the others.
+fn list(shown: &[&Problem], report: &Report, page: &mut Page) {
+    for problem in shown {
+        page.gap();
+        page.problem(problem, report.folder.as_deref());
     }
     let all = report.problems.counts().map(|(code, _, count)| (code, count));
     let mut counts: BTreeMap<Code, u64> = BTreeMap::new();
@@ -64,8 +78,7 @@ fn list(problems: &[Problem], report: &Report, page: &mut Page) {
     let rows: Vec<Row> = counts
         .into_iter()
         .filter_map(|(code, count)| {
-            let own = shown.iter().filter(|((other, _), _)| *other == code).map(|(_, count)| (*count).min(SHOWN));
-            let more = count.saturating_sub(own.fold(0, u64::saturating_add));
+            let more = count.saturating_sub(shown.iter().filter(|problem| problem.code == code).count() as u64);
             (more > 0).then(|| Row::new("and", format!("{} more of {code}", Thousands(more))))
         })
         .collect();

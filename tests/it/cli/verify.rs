@@ -1,7 +1,7 @@
 //! `verify` as people and programs read it.
 
 use super::{arg, kraftlens};
-use crate::support::{project, samples};
+use crate::support::{numbers, project, samples};
 use serde_json::Value;
 
 fn case(name: &str) -> std::path::PathBuf {
@@ -105,4 +105,11 @@ fn thousands_of_one_kind_do_not_fill_the_screen() {
     let all: u64 = grave.map(|count| count["count"].as_u64().unwrap()).sum();
     assert!(all > 1000, "{all}");
     assert_eq!(accounted, all, "{}", ran.out);
+}
+
+#[test]
+fn the_first_line_counts_what_is_listed() {
+    let counts = |name| numbers(kraftlens(["verify", arg(&case(name))]).out.lines().next().unwrap());
+    assert_eq!(counts("starts/checkpoint-of-later-epoch"), [1, 8, 3]);
+    assert_eq!(counts("BR-09-checksum-fault"), [1, 4]);
 }
