@@ -155,11 +155,11 @@ fn judge(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
             found.add(R::UncleanElectionEnabled, "a replica that lacks records may be elected, and they are then lost")
         }
         "retention.ms" | "retention.bytes" | "local.retention.ms" | "local.retention.bytes" => {
-            // Kafka: -1 means unlimited; for local retention, -2 means the same as total retention.
-            let shorter = numbers()
-                .is_some_and(|(before, after)| after != before && after >= 0 && (before == -1 || after < before));
+            // Kafka: -1 means unlimited; for local retention, -2 means the total retention, which is its upper limit.
+            let shorter = numbers().is_some_and(|(before, after)| after >= 0 && (before < 0 || after < before));
             if shorter {
-                found.add(R::RetentionShortened, format!("{}: older data is deleted", change()));
+                let place = if name.starts_with("local.") { " locally, if it is in remote storage" } else { "" };
+                found.add(R::RetentionShortened, format!("{}: older data is deleted{place}", change()));
             }
         }
         "cleanup.policy" => {

@@ -87,6 +87,8 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         (vec![set("unclean.leader.election.enable", "true")], &[R::UncleanElectionEnabled]),
         (vec![set("retention.ms", "1000")], &[R::RetentionShortened]),
         (vec![set("retention.ms", "-1")], &[]),
+        (vec![set("local.retention.ms", "1000")], &[R::RetentionShortened]),
+        (vec![set("local.retention.ms", "-2")], &[]),
         (vec![set("retention.bytes", "5")], &[R::RetentionShortened]),
         (vec![of_broker("", "log.retention.hours", "1")], &[R::RetentionShortened]),
         (vec![set("cleanup.policy", "delete")], &[R::CleanupChanged]),
