@@ -275,7 +275,7 @@ impl<'a, S: FnMut(&Event<'a>)> Observer for History<'a, S> {
             return;
         };
         for record in batch.records().map_while(Result::ok) {
-            if let Ok(reading) = record::read(record.value().unwrap_or_default()) {
+            if let Some(reading) = DecodedRecord::of(self.log, &record).reading() {
                 self.names.learn_new(&reading.record);
                 let note = "its batch is damaged, and is not applied";
                 self.tell_record(EventKind::Untrusted, record.reference(), &reading.record, note);

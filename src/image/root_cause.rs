@@ -1,10 +1,10 @@
 //! Refines problems once reading is complete: which are caused by earlier damage, which Kafka would never reach at
 //! startup, and whether the rest of the log would load without a record.
 
-use super::Image;
+use super::{DecodedRecord, Image};
 use crate::error::Place;
 use crate::ids::{Offset, Position, Uuid};
-use crate::log::{Batch, FileKind, Log, Trust};
+use crate::log::{Batch, FileKind, Log, Record, Trust};
 use crate::problem::{Code, Lost, Problem, Problems, Severity};
 use crate::record::{self, MetadataRecord};
 use crate::source::RecordRef;
@@ -43,7 +43,8 @@ fn removed(problems: &mut Problems, log: &Log) {
             continue;
         }
         for record in batch.records().filter_map(Result::ok) {
-            let Ok(reading) = record::read(record.value().unwrap_or_default()) else {
+            let decoded = DecodedRecord::of(log, &record);
+            let Some(reading) = decoded.reading() else {
                 continue;
             };
             match &reading.record {
@@ -342,7 +343,7 @@ fn hole(problem: &Problem, log: &Log) -> Option<Hole> {
         return None;
     }
     let api_key = if one {
-        let value = value_at(log, &problem.place)?;
+        let value = framed_at(log, &problem.place)?.value()?;
         record::Frame::parse(value).ok().map(|frame| frame.api_key)
     } else {
         None
@@ -365,7 +366,8 @@ fn untrusted(log: &Log) -> BTreeMap<Key, (At, Place, &'static str)> {
             continue;
         }
         for record in batch.records().filter_map(Result::ok) {
-            let Ok(reading) = record::read(record.value().unwrap_or_default()) else {
+            let decoded = DecodedRecord::of(log, &record);
+            let Some(reading) = decoded.reading() else {
                 continue;
             };
             let place = batch.record_place(&record);
@@ -378,20 +380,19 @@ fn untrusted(log: &Log) -> BTreeMap<Key, (At, Place, &'static str)> {
     found
 }
 
-/// The value of the record that a problem names.
-fn value_at<'a>(log: &'a Log, place: &Place) -> Option<&'a [u8]> {
+/// The undecoded record that a problem names.
+fn framed_at<'a>(log: &'a Log, place: &Place) -> Option<Record<'a>> {
     let path = place.file.as_ref()?;
     let file = log.files().iter().find(|f| f.path() == path)?;
     let direct = RecordRef::new(file.buffer(), place.position?).and_then(|r| log.record(r));
     // The records of a compressed batch are in a buffer of their own.
     let record = direct.or_else(|| log.at_place(place)?.1)?;
     let in_log = matches!(file.kind(), FileKind::Segment { .. });
-    (!in_log || Some(record.offset()) == place.offset).then(|| record.value()).flatten()
+    (!in_log || Some(record.offset()) == place.offset).then_some(record)
 }
 
 fn record_at<'a>(log: &'a Log, place: &Place) -> Option<MetadataRecord<'a>> {
-    let value = value_at(log, place)?;
-    record::read(value).ok().map(|reading| reading.record)
+    DecodedRecord::of(log, &framed_at(log, place)?).reading().map(|reading| reading.record.clone())
 }
 
 fn offsets(first: Offset, last: Offset) -> String {

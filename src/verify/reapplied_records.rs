@@ -1,9 +1,10 @@
 //! Detects records that Kafka applies twice because the snapshot ends inside their batch.
 
 use super::start::{Does, Step};
+use crate::image::DecodedRecord;
 use crate::log::{Batch, Log};
 use crate::model::Id;
-use crate::record::{self, MetadataRecord};
+use crate::record::MetadataRecord;
 use std::collections::BTreeMap;
 
 /// What a record does to its object, which determines whether the object must already exist.
@@ -48,7 +49,8 @@ pub(super) fn stops(log: &Log) -> Option<Step> {
     let records = || {
         let all = batch.records().filter_map(Result::ok);
         all.take_while(|record| record.offset() < end).filter_map(|record| {
-            let reading = record::read(record.value()?).ok()?;
+            let decoded = DecodedRecord::of(log, &record);
+            let reading = decoded.reading()?;
             Some((record, act(&reading.record)?, reading.frame.api_key))
         })
     };

@@ -4,7 +4,9 @@ use super::{PARTITION, Setting, file_of};
 use crate::cli::{Ran, arg, kraftlens};
 use crate::made;
 use crate::support::has_facts;
-use kraftlens::ids::Uuid;
+use kraftlens::ids::{Offset, Uuid};
+use kraftlens::problem::Code;
+use kraftlens::record::record;
 use kraftlens::schema::Schemas;
 use std::fs;
 use std::path::Path;
@@ -85,4 +87,19 @@ fn a_state_that_lacks_records_says_so_first_until_a_jar_reads_them() {
         assert_eq!(last, ["2", "1"]);
         assert_eq!(kraftlens(["diff", arg(&log), arg(&log), "--schema", arg(schemas)]).status, 0);
     }
+}
+
+#[test]
+fn the_cause_of_a_conflict_is_found_with_given_schemas() {
+    let schemas = next_but_one();
+    let schemas: Vec<(&str, &str)> = schemas.iter().map(|(name, text)| (name.as_str(), text.as_str())).collect();
+    let removed_at = |id: Uuid| {
+        let removal = record("RemoveTopicRecord", 0).set("TopicId", id);
+        let before = [made::feature("metadata.version", 33), made::topic("orders", id), removal];
+        let values: Vec<_> = before.iter().map(|one| one.to_bytes().unwrap()).chain([CHANGE_4.to_vec()]).collect();
+        let state = Setting::of(&schemas, &values).state(true, false);
+        let conflict = state.problems().kept().iter().find(|problem| problem.code == Code::UnknownTopic).unwrap();
+        conflict.other.as_ref().and_then(|(place, _)| place.offset)
+    };
+    assert_eq!([Uuid([9; 16]), made::T].map(removed_at), [Some(Offset(2)), None]);
 }
