@@ -448,6 +448,7 @@ impl Observer for Story {
                     let mut words = None;
                     differences_in(change, &story.empty, &mut |difference| {
                         let value = difference.field("value").and_then(|field| field.after.clone());
+                        let value = value.map(|value| if story.reveal { value.revealed() } else { value });
                         words = value.map(|value| format!("{key}={}", value.inline()));
                     });
                     words

@@ -1,6 +1,7 @@
 //! Canaries: secrets planted in every place that is masked, looked for in every answer.
 
 use super::{arg, kraftlens, segment_of};
+use crate::made;
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use kraftlens::ids::Uuid;
@@ -230,4 +231,12 @@ fn filters_do_not_see_behind_the_mask() {
     assert_eq!(count("value ~ *canary*", &[]), 0);
     assert_eq!(count("value ~ *canary*", &["--reveal"]), all);
     assert_eq!(count("value = '[redacted]'", &[]), all);
+}
+
+#[test]
+fn the_story_reveals_the_secrets_of_a_new_topic_only_on_request() {
+    let temp = tempfile::tempdir().unwrap();
+    made::write(temp.path(), &[made::topic("t", made::T), made::config(2, "t", "db.pwd", Some("canary"))]);
+    let shows = |flag| kraftlens(["history", arg(temp.path()), flag]).out.contains("canary");
+    assert_eq!(["-otext", "--reveal"].map(shows), [false, true]);
 }
