@@ -446,6 +446,7 @@ fn leader_epochs(path: Arc<Path>, bytes: &[u8]) -> Parsed<LeaderEpochs> {
     let Some(version) = lines.next() else {
         return Ok(LeaderEpochs { path, entries: Vec::new() });
     };
+    written(bytes)?;
     if number::<i64>(version, "version")? != 0 {
         return Err(format!("version {version} is unknown"));
     }

@@ -118,3 +118,11 @@ fn leader_epochs_rise() {
         assert!(read(bad).is_err(), "{bad}");
     }
 }
+
+#[test]
+fn zeroed_leader_epochs_are_reported_like_other_zeroed_files() {
+    let fault = |bytes: &[u8]| leader_epochs(Path::new("").into(), bytes).err();
+    assert_eq!(fault(&[0; 25]), written(&[0]).err());
+    // Kafka accepts an empty one.
+    assert_eq!(fault(&[]), None);
+}
