@@ -4,7 +4,8 @@ use super::{arg, kraftlens, segment_of};
 use crate::made;
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
-use kraftlens::ids::Uuid;
+use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::log::writer::{BatchWriter, control_key, segment_name};
 use kraftlens::record::{Owned, fields, record};
 use std::path::Path;
 
@@ -239,4 +240,22 @@ fn the_story_reveals_the_secrets_of_a_new_topic_only_on_request() {
     made::write(temp.path(), &[made::topic("t", made::T), made::config(2, "t", "db.pwd", Some("canary"))]);
     let shows = |flag| kraftlens(["history", arg(temp.path()), flag]).out.contains("canary");
     assert_eq!(["-otext", "--reveal"].map(shows), [false, true]);
+}
+
+/// With a wrong CRC, a control record may run into the bytes of any other record.
+#[test]
+fn leftover_bytes_of_a_damaged_control_record_are_masked() {
+    const CRC: usize = 17;
+    let shows = |is_damaged: bool, flag| {
+        let (temp, mut bytes) = (tempfile::tempdir().unwrap(), Vec::new());
+        // A KRaftVersionRecord, and six more bytes.
+        let batch = BatchWriter::new(Offset(0), Epoch(1), Timestamp(0)).control();
+        batch.record(Some(&control_key(5)), Some(b"\0\0\0\x01\0canary")).write(&mut bytes);
+        bytes[CRC] ^= u8::from(is_damaged);
+        std::fs::write(temp.path().join(segment_name(Offset(0))), bytes).unwrap();
+        let out = kraftlens(["records", arg(temp.path()), flag]).out;
+        assert!(out.contains("kraft.version"), "{out}");
+        disguises("canary").iter().any(|disguise| out.contains(disguise))
+    };
+    assert_eq!([shows(true, "-otext"), shows(true, "--reveal"), shows(false, "-otext")], [false, true, true]);
 }
