@@ -40,6 +40,7 @@ mod pieces;
 mod preflight;
 mod progress;
 mod records;
+mod rehearsal;
 #[cfg(test)]
 mod schemas;
 mod sheet;
@@ -164,6 +165,7 @@ fn command() -> clap::Command {
 }
 
 pub use help::pages as help_pages;
+pub use rehearsal::Rehearsal;
 
 /// Runs the command line of this process.
 pub fn main() -> ExitCode {
