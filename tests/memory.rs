@@ -105,3 +105,21 @@ fn the_browser_takes_at_most_25_bytes_a_partition() {
     }
     assert!(wide.is_empty(), "more than 25 bytes a partition: {wide:?}");
 }
+
+/// At a prompt the process does not end after a command.
+#[cfg(feature = "cli")]
+#[test]
+fn commands_of_the_shell_free_what_they_read() {
+    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    let folder = tempfile::tempdir().unwrap();
+    let path = large::checkpoint(folder.path(), 200, 20);
+    let path = path.to_str().unwrap();
+    for words in [&["info"][..], &["list", "brokers"], &["diff", path], &["ls", "--compat"]] {
+        let command = kraftlens::cli::Rehearsal::new([&["shell", path], words].concat()).unwrap();
+        assert!(!command.run().unwrap()[0].is_empty(), "{words:?}");
+        let before = HEAP.current_usage();
+        command.run().unwrap();
+        let kept = HEAP.current_usage().saturating_sub(before);
+        assert!(kept < 50_000, "{words:?} keeps {kept} bytes");
+    }
+}

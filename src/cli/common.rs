@@ -15,6 +15,7 @@ use crate::tree::Secrets;
 use clap::{Args, ValueEnum};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// The flag of commands that show one state.
@@ -80,6 +81,10 @@ pub(crate) struct Common {
     /// The resolved `--at`; None for the end of the log.
     #[arg(skip)]
     pub(crate) at: Option<Moment>,
+
+    /// Whether the process ends after this command. At a prompt it does not.
+    #[arg(skip)]
+    pub(crate) is_last: bool,
 
     /// The schemas loaded from `--schema`.
     #[arg(skip)]
@@ -264,7 +269,7 @@ impl Common {
 
     /// Merges in the flags of a shell command.
     pub(crate) fn with(&self, line: &Self) -> Self {
-        let mut both = self.clone();
+        let mut both = Self { is_last: false, ..self.clone() };
         both.reveal |= line.reveal;
         both.strict |= line.strict;
         both.assume_compatible |= line.assume_compatible;
@@ -355,6 +360,15 @@ impl Common {
         let state = State::read(self.open(path)?);
         self.warnings.add(&state);
         Ok(state)
+    }
+
+    /// Never frees a value if the process is about to end: freeing millions of partitions is slow.
+    pub(crate) fn keep<T>(&self, value: T) -> Rc<T> {
+        let value = Rc::new(value);
+        if self.is_last {
+            std::mem::forget(Rc::clone(&value));
+        }
+        value
     }
 
     pub(crate) fn secrets(&self) -> Secrets {

@@ -123,10 +123,9 @@ pub(crate) fn run(args: &InfoArgs, common: &Common, console: &mut Console<'_>) -
     }
     outcome.is_told = args.format == InfoFormat::Text;
     let paths: Vec<String> = copies.iter().map(|copy| copy.subject.path.clone()).collect();
-    // The process ends after the answer, and freeing millions of partitions takes a while.
-    let states = std::mem::ManuallyDrop::new(states);
+    let states = common.keep(states);
     let comparison = states
-        .as_ref()
+        .as_deref()
         .filter(|states| states.len() > 1)
         .map(|states| Comparison::of(&paths, states, &common.options(), common.reveal, is_partial));
     let all = comparison.as_ref().map_or_else(|| Kin::by_id(&copies), Kin::of);

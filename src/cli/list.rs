@@ -17,7 +17,6 @@ use clap::error::ErrorKind;
 use clap::{Arg, Args, Command, ValueEnum};
 use std::ffi::OsStr;
 use std::io;
-use std::mem::ManuallyDrop;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -131,8 +130,7 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
         Ok(asked) => asked,
         Err(wrong) => return wrong.print_error(console),
     };
-    // The process is about to exit, and freeing millions of partitions is slow.
-    let state = ManuallyDrop::new(common.read(&args.path)?);
+    let state = common.keep(common.read(&args.path)?);
     let table = Table::new(&state, *kind, common.secrets() == Secrets::Revealed);
     let rows = print(&table, query, &asked, args, console)?;
     if let (Query::Acls(resource, name), ListFormat::Text) = (query, args.format) {

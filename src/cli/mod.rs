@@ -189,6 +189,7 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
         Ok(read) => read,
         Err(error) => return not_run(&error, &name, &words, console),
     };
+    cli.common.is_last = true;
     console.color(cli.common.color);
     let is_before = cli.command.is_some() && cli.at.at.is_some();
     let settled = cli.common.load().map_err(Failure::from).and_then(|()| cli.settle(path(&matches)));

@@ -13,7 +13,6 @@ use clap::ValueEnum;
 use serde::Serialize;
 use std::borrow::Cow;
 use std::io::{self, Write};
-use std::mem::ManuallyDrop;
 use std::path::Path;
 
 /// The formats of nodes.
@@ -104,8 +103,7 @@ impl JsonNodes {
 /// Reads the state at `path` and calls `show` at the root of its tree. `show` returns whether part of the request
 /// failed.
 pub(crate) fn answer(path: &Path, common: &Common, show: impl FnOnce(Here<'_>) -> Result<bool, Failure>) -> Answer {
-    // The process is about to exit, and freeing millions of partitions is slow.
-    let state = ManuallyDrop::new(common.read(path)?);
+    let state = common.keep(common.read(path)?);
     let failed = show(Here::root(Tree::new(&state, common.secrets())))?;
     Ok(Outcome { failed, ..Outcome::of(state.problems()) })
 }

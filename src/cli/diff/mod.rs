@@ -150,13 +150,13 @@ pub(crate) fn run(args: &DiffArgs, common: &Common, console: &mut Console<'_>) -
     if args.risk && args.format == DiffFormat::Commands {
         return Err(usage("--risk cannot be used with --format commands, which has its own order"));
     }
-    // The process ends after the answer, and freeing millions of partitions takes a while.
-    let mut inputs = std::mem::ManuallyDrop::new(open(args, common)?);
+    let mut inputs = open(args, common)?;
     print_notes(common, console.err);
     let is_exact = args.all || selection.only.contains(&Word::Image);
     selection.by_name =
         args.paths.len() == 2 && !is_exact && are_of_two_clusters(inputs.0.state.image(), inputs.1.state.image());
     inputs.1.is_foreign = selection.by_name;
+    let inputs = common.keep(inputs);
     let counts = print(args, &inputs, &selection, common, console)?;
     let about = clusters(&inputs).or_else(|| backwards(&inputs).map(str::to_owned));
     if let Some(words) = about.filter(|_| args.format != DiffFormat::Text || counts.total() == 0) {
