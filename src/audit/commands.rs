@@ -18,15 +18,20 @@ pub(super) fn controller(context: &Context<'_>) -> String {
     format!("--bootstrap-controller {}", address.as_deref().unwrap_or("HOST:9093"))
 }
 
+/// None if the host has characters that no host has: a shell might act on them.
+fn address_of(host: &str, port: u16) -> Option<String> {
+    host.chars().all(|c| c.is_alphanumeric() || ".-_:%[]".contains(c)).then(|| format!("{host}:{port}"))
+}
+
 fn voter_addresses(image: &Image) -> Vec<String> {
     let address = |id: NodeId| {
         let voter = image.quorum().voters().and_then(|set| set.voters.iter().find(|voter| voter.id == id));
         if let Some(endpoint) = voter.and_then(|voter| voter.endpoints.first()) {
-            return Some(format!("{}:{}", endpoint.host, endpoint.port));
+            return address_of(&endpoint.host, endpoint.port);
         }
         let record = image.records().controller(image.cluster().controllers().get(&id.0)?.registration)?;
         let endpoint = record.end_points.iter().next()?;
-        Some(format!("{}:{}", endpoint.host.to_str(), endpoint.port))
+        address_of(&endpoint.host.to_str(), endpoint.port)
     };
     image.quorum().voter_ids().into_iter().filter_map(address).collect()
 }
@@ -51,7 +56,7 @@ fn server_of(image: &Image) -> String {
     let address = up.chain(brokers).find_map(|broker| {
         let record = image.records().broker(broker.registration)?;
         let endpoint = record.end_points.iter().next()?;
-        Some(format!("{}:{}", endpoint.host.to_str(), endpoint.port))
+        address_of(&endpoint.host.to_str(), endpoint.port)
     });
     format!("--bootstrap-server {}", address.unwrap_or_else(|| "HOST:9092".to_owned()))
 }
@@ -59,6 +64,9 @@ fn server_of(image: &Image) -> String {
 /// Adds `--bootstrap-server` to Kafka commands that lack it: after the tool name, or after the subcommand of
 /// `kafka-cluster.sh`.
 fn served(advice: &str, image: &Image) -> String {
+    if !advice.contains("kafka-") {
+        return advice.to_owned();
+    }
     let words: Vec<&str> = advice.split(' ').collect();
     let mut told: Vec<String> = Vec::new();
     for (at, word) in words.iter().enumerate() {
@@ -92,6 +100,12 @@ fn directory_of(id: i32, image: &Image) -> String {
     known.next().unwrap_or_else(|| "ID".to_owned())
 }
 
+/// Replaces placeholders, but not inside the values of others.
+fn replaced(text: &str, blanks: &[(&str, String)]) -> String {
+    let Some(((blank, value), others)) = blanks.split_first() else { return text.to_owned() };
+    text.split(blank).map(|part| replaced(part, others)).collect::<Vec<_>>().join(value)
+}
+
 fn named(advice: &str, ids: &[Id], image: &Image) -> String {
     let log = image.log();
     let path = log.folder().unwrap_or(log.path()).to_string_lossy();
@@ -121,7 +135,7 @@ fn named(advice: &str, ids: &[Id], image: &Image) -> String {
         }
         _ => return advice,
     };
-    let filled = blanks.iter().fold(advice.clone(), |text, (blank, value)| text.replace(blank, value));
+    let filled = replaced(&advice, &blanks);
     let others: Vec<String> = others.iter().map(name).collect();
     match filled.strip_suffix('.') {
         Some(sentence) if filled != advice && !others.is_empty() => {

@@ -12,19 +12,17 @@ pub fn shell_word(word: &str) -> Cow<'_, str> {
         return Cow::Borrowed(word);
     }
     if !word.contains(|c| c != '\\' && needs_escape(c)) {
-        // Prefer double quotes to escaping an apostrophe, since page output doubles each backslash.
+        // No backslash escapes an apostrophe: page output doubles it, which would end the quotes.
         return Cow::Owned(match word.contains('\'') && !word.contains(['"', '$', '`', '\\', '!']) {
             true => format!("\"{word}\""),
-            false => format!("'{}'", word.replace('\'', "'\\''")),
+            false => format!("'{}'", word.replace('\'', "'\"'\"'")),
         });
     }
     let mut out = String::from("$'");
     for c in word.chars() {
         match c {
-            '\\' | '\'' => {
-                out.push('\\');
-                out.push(c);
-            }
+            '\\' => out.push_str(r"\\"),
+            '\'' => out.push_str(r"\x27"),
             c if needs_escape(c) => {
                 let mut bytes = [0; 4];
                 for byte in c.encode_utf8(&mut bytes).bytes() {
@@ -59,11 +57,11 @@ mod tests {
             ("a b", "'a b'"),
             ("$(rm -rf /)", "'$(rm -rf /)'"),
             ("it's", "\"it's\""),
-            ("it's $1", r"'it'\''s $1'"),
+            ("it's $1", r#"'it'"'"'s $1'"#),
             (r"back\slash", r"'back\slash'"),
             ("näme", "'näme'"),
             ("a\nb", r"$'a\x0ab'"),
-            ("\u{1b}[2J'\\", r"$'\x1b[2J\'\\'"),
+            ("\u{1b}[2J'\\", r"$'\x1b[2J\x27\\'"),
             ("x\u{202e}y", r"$'x\xe2\x80\xaey'"),
         ] {
             assert_eq!(shell_word(word), quoted);

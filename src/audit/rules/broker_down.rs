@@ -4,7 +4,7 @@ use crate::audit::{Check, Context, Placement, Rule, Standing, Violations};
 use crate::image::{Broker, Topic};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
-use crate::text::{Thousands, counted, listed};
+use crate::text::{Thousands, counted, listed, shell_word};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "broker-down", severity: Severity::Warning },
@@ -94,8 +94,9 @@ fn steps(context: &Context<'_>, ids: &[i32], offline: Option<(&Topic, i32)>, hit
     let what = if alive {
         format!(
             "elect another replica, which loses any records it lacks: kafka-leader-election.sh {} --election-type \
-             unclean --topic {name} --partition {id}",
-            server(context)
+             unclean --topic {} --partition {id}",
+            server(context),
+            shell_word(name)
         )
     } else if partition.replica_count() > 1 {
         format!(

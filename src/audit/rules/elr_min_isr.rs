@@ -8,6 +8,7 @@ use crate::kafka::features::ELR_VERSION;
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
+use crate::text::shell_word;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "elr-min-isr", severity: Severity::Error },
@@ -66,7 +67,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         hits.step(None, format!("{set} --entity-default --add-config {MIN_ISR}=2"));
     }
     if let Some((first, others)) = own.split_first() {
-        hits.step(None, format!("{set} --entity-name {first} --delete-config {MIN_ISR}"));
+        hits.step(None, format!("{set} --entity-name {} --delete-config {MIN_ISR}", shell_word(first)));
         hits.repeat_for(others);
     }
 }

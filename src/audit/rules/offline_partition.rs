@@ -3,6 +3,7 @@ use crate::audit::commands::server;
 use crate::audit::{Case, Check, Context, Rule, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
+use crate::text::shell_word;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "offline-partition", severity: Severity::Error },
@@ -82,7 +83,7 @@ fn help(fate: Fate, case: &Case<'_>) -> String {
     let election = format!(
         "kafka-leader-election.sh {} --election-type unclean --topic {} --partition {}",
         server(case.context),
-        case.topic.name(),
+        shell_word(case.topic.name()),
         case.partition.id()
     );
     let leader = match fate {

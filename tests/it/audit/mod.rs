@@ -3,6 +3,7 @@
 mod activity;
 mod brokers;
 mod cases;
+mod commands;
 mod configs;
 mod effective;
 mod marks;

@@ -1,0 +1,38 @@
+//! Names from the log in commands that people paste.
+
+use super::audited;
+use crate::made::{U, broker, cluster, config, feature, partition, topic};
+use kraftlens::audit::Parameters;
+use kraftlens::record::{RecordBuilder, fields, record};
+
+#[track_caller]
+fn assert_advises(more: &[RecordBuilder], words: &str) {
+    let records: Vec<_> = (0..).step_by(600).zip(cluster().into_iter().chain(more.iter().cloned())).collect();
+    let ruled = audited(&records, &Parameters::default()).ruled;
+    let steps: Vec<_> = ruled.iter().flat_map(|problem| &problem.steps).map(|step| &step.what).collect();
+    assert!(steps.iter().any(|step| step.contains(words)), "{words} in {steps:#?}");
+}
+
+#[test]
+fn names_are_quoted() {
+    let offline = |isr: &[i32]| partition(U, 0, &[1, 2]).set("Leader", -1).set("Isr", isr.to_vec());
+    let (down, later) = (broker(1, 3, 33, "a", &[]).set("Fenced", true), record("NoOpRecord", 0));
+    assert_advises(&[topic("a;id", U), offline(&[1]), down, later], "--topic 'a;id' ");
+    assert_advises(&[topic("a;id", U), offline(&[])], "--topic 'a;id' ");
+    let own = config(4, "1;id", "min.insync.replicas", Some("2"));
+    assert_advises(&[feature("eligible.leader.replicas.version", 1), own], "--entity-name '1;id' ");
+}
+
+#[test]
+fn a_host_that_is_none_is_left_out() {
+    let hostile = |id| {
+        broker(id, 3, 33, "a", &[]).set("EndPoints", [fields().set("Name", "A").set("Host", "$(id)").set("Port", id)])
+    };
+    let orphan = config(2, "gone", "retention.ms", Some("1"));
+    assert_advises(&[hostile(1), hostile(2), hostile(3), orphan], "--bootstrap-server HOST:9092 ");
+}
+
+#[test]
+fn a_name_is_not_taken_for_a_placeholder() {
+    assert_advises(&[config(2, "News", "retention.ms", Some("1"))], "--entity-name News --delete-config");
+}
