@@ -62,6 +62,8 @@ impl fmt::Display for Xml<'_> {
                 c if c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}') => {
                     f.write_char(char::REPLACEMENT_CHARACTER)?
                 }
+                // Some are invisible, or turn the text around on a terminal.
+                c if !c.is_ascii() && !c.is_alphanumeric() => write!(f, "&#{};", u32::from(c))?,
                 c => f.write_char(c)?,
             }
         }

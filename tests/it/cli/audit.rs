@@ -160,10 +160,10 @@ fn a_baseline_is_written_to_files_alone() {
 fn junit_has_no_markup_of_its_input() {
     let case = project().join("tests/cases/BR-42-leaderless-partitions");
     let folder = tempfile::tempdir().unwrap();
-    let named = folder.path().join("a\"<b>&\u{1b}[31m");
+    let named = folder.path().join("a\"<b>&\u{1b}[31m\u{202e}");
     std::os::unix::fs::symlink(case, &named).unwrap();
     let ran = kraftlens(["audit", arg(&named), "--format", "junit"]);
-    assert!(ran.out.contains("a&quot;&lt;b&gt;&amp;\u{fffd}[31m\""), "{}", ran.out);
+    assert!(ran.out.contains("a&quot;&lt;b&gt;&amp;\u{fffd}[31m&#8238;\""), "{}", ran.out);
 }
 
 #[test]
