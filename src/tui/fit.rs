@@ -4,11 +4,19 @@ use crate::page::Line;
 use crate::text::display_width;
 
 fn width_of(c: char) -> usize {
-    display_width(c.encode_utf8(&mut [0; 4]))
+    if matches!(c, ' '..='~') { 1 } else { display_width(c.encode_utf8(&mut [0; 4])) }
 }
 
 /// How many bytes of a text fit into this many columns. Never half a wide character.
 fn prefix(text: &str, columns: usize) -> usize {
+    // No character has more columns than bytes.
+    if text.len() <= columns {
+        return text.len();
+    }
+    // One byte more is looked at, because a combining mark may follow.
+    if text.get(..=columns).is_some_and(str::is_ascii) {
+        return columns;
+    }
     let mut used = 0usize;
     for (at, c) in text.char_indices() {
         used = used.saturating_add(width_of(c));

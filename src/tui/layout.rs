@@ -69,11 +69,13 @@ impl Layout {
             (true, true) => 1,
             (true, false) => 2,
         };
-        let rows = [1, u16::from(!is_low), 1].map(Constraint::Length);
-        let below = [time, 1, 1].map(Constraint::Length);
-        let rows = rows.into_iter().chain([Constraint::Fill(1)]).chain(below);
-        let [header, tabs, rules, body, time, said, keys] =
-            ratatui::layout::Layout::vertical(rows).areas(Rect::new(0, 0, width, height));
+        let (tabs, mut y) = (u16::from(!is_low), 0u16);
+        let body = [4, tabs, time].into_iter().fold(height, u16::saturating_sub);
+        let [header, tabs, rules, body, time, said, keys] = [1, tabs, 1, body, time, 1, 1].map(|height| {
+            let area = Rect::new(0, y, width, height);
+            y = area.bottom();
+            area
+        });
         let is_beside = share.beside_from.is_some_and(|from| width >= WIDE || is_open && width >= from);
         let (view, divider, detail) = match focus {
             _ if is_beside => {
