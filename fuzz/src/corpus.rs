@@ -1,6 +1,7 @@
 //! What fuzzing begins with: pieces of the samples, and texts of the grammars.
 
-use super::targets::SEPARATOR;
+use super::cluster;
+use super::targets::{COMMANDS, SEPARATOR};
 use kraftlens::log::{BatchHeader, Codec, Log, Options};
 use std::collections::BTreeMap;
 use std::io::{self, Write as _};
@@ -134,10 +135,8 @@ impl Seeds {
         match name {
             "batches" => self.batches(),
             "record" => self.values.clone(),
-            "audit" => self.histories.clone(),
-            "image" => {
-                (0..=u8::MAX).cycle().zip(&self.histories).map(|(kind, all)| [&[kind], &all[..]].concat()).collect()
-            }
+            "audit" => self.commands(),
+            "image" => self.logs(),
             "control" => self.controls.iter().map(|(k, v)| joined(&[k, v])).collect(),
             "codecs" => self.compressed(),
             "side_files" => self.side_files(),
@@ -148,9 +147,25 @@ impl Seeds {
             "carve" => self.dumps(),
             "glob" => texts(GLOBS),
             "filter" => filters(),
-            "browser" => scripts(),
+            "browser" => texts(SCRIPTS),
             _ => Vec::new(),
         }
+    }
+
+    /// The shape of files, then their records: each story with a snapshot and without, then the samples.
+    fn logs(&self) -> Vec<Vec<u8>> {
+        let stories = cluster::stories().into_iter().map(|story| story.join(SEPARATOR));
+        let stories = stories.flat_map(|story| [8, 0x30].map(|shape| [&[shape], &story[..]].concat()));
+        stories.chain(self.histories.iter().map(|history| [&[4], &history[..]].concat())).collect()
+    }
+
+    /// Each command on each story, and one on each sample.
+    fn commands(&self) -> Vec<Vec<u8>> {
+        let all = || 0..COMMANDS.len() as u8;
+        let stories = cluster::stories().into_iter().map(|story| story.join(SEPARATOR));
+        let stories = stories.flat_map(|story| all().map(move |command| [&[command, 8], &story[..]].concat()));
+        let samples = all().zip(&self.histories).map(|(command, history)| [&[command, 4], &history[..]].concat());
+        stories.chain(samples).collect()
     }
 
     fn batches(&self) -> Vec<Vec<u8>> {
@@ -301,14 +316,28 @@ fn zip_of(folder: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
     crate::zip::zip(named, folder.len().is_multiple_of(2))
 }
 
-/// A state is read, then each run of bytes is a walk through keys.
-fn scripts() -> Vec<Vec<u8>> {
-    let walks = (0..8u8).map(|walk| {
-        let keys = (0..12u8).map(|n| 100 + n.wrapping_mul(walk * 2 + 1) % 156);
-        [24, 0].into_iter().chain(keys).collect()
-    });
-    walks.collect()
-}
+/// Keys for the browser: each view, and what can be done there.
+const SCRIPTS: &[&str] = &[
+    "j\n",
+    "2\nd",
+    "2c/m\n",
+    "3o\n",
+    "3sj\n$",
+    "4H",
+    "5bY",
+    "55a",
+    "66r",
+    "7k\n",
+    "8\n",
+    "tjl/t\n",
+    "2mKKD",
+    "2KE",
+    ":t 1\n",
+    "??G",
+    "\x18/id>0\n",
+    "\x19",
+    "\0\x7f\x142d",
+];
 
 fn texts(texts: &[&str]) -> Vec<Vec<u8>> {
     texts.iter().map(|text| text.as_bytes().to_vec()).collect()

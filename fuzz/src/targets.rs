@@ -1,12 +1,13 @@
 //! One function for each target, with one subject, so that a run is short. What it asserts must hold for any bytes.
 
+use super::cluster;
 use kraftlens::carve;
 use kraftlens::diff::{Selection, diff};
 use kraftlens::ids::{Epoch, Offset, Timestamp};
 use kraftlens::image::State;
-use kraftlens::log::writer::{BatchWriter, segment_name};
+use kraftlens::log::writer::{BatchWriter, CheckpointWriter, checkpoint_name, segment_name};
 use kraftlens::log::{self, BatchHeader, Codec, Log, Options, Trust};
-use kraftlens::model::{Derived, Kind};
+use kraftlens::model::Kind;
 use kraftlens::problem::Problems;
 use kraftlens::record::{self, Spans, dynamic, json};
 use kraftlens::schema::{self, Schemas};
@@ -27,6 +28,7 @@ pub const ALL: &[Target] = &[
     ("record", record),
     ("image", image),
     ("control", control),
+    #[cfg(feature = "tui")]
     ("audit", audit),
     ("codecs", codecs),
     ("side_files", side_files),
@@ -47,7 +49,7 @@ pub const SEPARATOR: &[u8] = b"\n--\n";
 /// The input at `SEPARATOR`s.
 fn parts(mut data: &[u8]) -> Vec<&[u8]> {
     let mut parts = Vec::new();
-    while let Some(at) = data.windows(SEPARATOR.len()).position(|w| w == SEPARATOR) {
+    while let Some(at) = memchr::memchr_iter(SEPARATOR[0], data).find(|at| data[*at..].starts_with(SEPARATOR)) {
         parts.push(&data[..at]);
         data = &data[at + SEPARATOR.len()..];
     }
@@ -141,52 +143,160 @@ fn read_frames(path: &Path, options: &Options) {
     }
 }
 
-/// A sound segment of any values, a minute apart. A value that begins with zero is a control record behind its key.
-fn with_records(data: &[u8], act: impl FnOnce(Arc<Log>)) {
-    let (mut bytes, mut epoch) = (Vec::new(), 1);
-    for (offset, value) in (0..).zip(parts(data)) {
-        let control = value.split_at_checked(4).filter(|(key, _)| key[0] == 0);
-        epoch += i32::from(control.is_some());
-        let batch = BatchWriter::new(Offset(offset), Epoch(epoch), Timestamp(1_767_225_600_000 + offset * 60_000));
-        match control {
-            Some((key, value)) => batch.control().record(Some(key), Some(value)).write(&mut bytes),
-            None => batch.record(None, Some(value)).write(&mut bytes),
+/// Sound files of any values. A value that begins with zero is a control record behind its key, and an empty one ends a
+/// batch. The bits of `shape` choose the time between batches (two), whether each record has its own batch, whether the
+/// node is known, and how many records are also in a snapshot (four).
+fn files_of(shape: u8, values: &[&[u8]]) -> Vec<(String, Vec<u8>)> {
+    let is_data = |value: &[u8]| value.first().is_some_and(|first| *first != 0);
+    let pause = [60_000, 100, 86_400_000, -1000][usize::from(shape & 3)];
+    let (mut offset, mut epoch, mut time) = (Offset(0), Epoch(1), Timestamp(1_767_225_600_000));
+    let (mut files, mut segment, mut so_far) = (Vec::new(), Vec::new(), Vec::new());
+    let batches = values.chunk_by(|a, b| shape & 4 == 0 && is_data(a) && is_data(b));
+    for values in batches.filter(|values| !values[0].is_empty()) {
+        let control = values[0].split_at_checked(4).filter(|(key, _)| key[0] == 0);
+        epoch.0 += i32::from(control.is_some_and(|(key, _)| key == record::control_key(2)));
+        time.0 += pause;
+        let batch = BatchWriter::new(offset, epoch, time);
+        let batch = match control {
+            Some((key, value)) => batch.control().record(Some(key), Some(value)),
+            None => values.iter().fold(batch, |batch, value| batch.record(None, Some(value))),
+        };
+        batch.write(&mut segment);
+        offset = batch.next_offset();
+        so_far.extend(values.iter().copied().filter(|value| is_data(value)));
+        if files.is_empty() && (1..=so_far.len()).contains(&usize::from(shape >> 4)) {
+            let mut snapshot = CheckpointWriter::new(epoch, time, time, &[]);
+            so_far.iter().for_each(|value| snapshot.push(value));
+            files.push((checkpoint_name(offset, epoch), snapshot.finish()));
         }
     }
-    let name = segment_name(Offset(0));
-    with_files(&[(name.clone(), bytes)], |folder| {
-        if let Ok(log) = Log::open(&folder.join(name), &options(0)) {
-            act(Arc::new(log));
-        }
-    });
+    files.push((segment_name(Offset(0)), segment));
+    if shape & 8 != 0 {
+        let node = "version=1\nnode.id=1\ncluster.id=AQEBAQEBAQEBAQEBAQEBAQ\ndirectory.id=AQEBAQEBAQEBAQEBAQEBAQ\n";
+        files.push(("meta.properties".into(), node.into()));
+    }
+    files
 }
 
-/// Records applied in bulk and one by one give the same image. The first byte chooses the kind of object that is shown.
+/// Records applied in bulk and one by one give the same state. The first byte is the shape of the files.
 pub fn image(data: &[u8]) {
-    let Some((choice, rest)) = choice(data) else {
+    let Some((shape, rest)) = choice(data) else {
         return;
     };
-    with_records(rest, |log| {
+    with_files(&files_of(shape, &parts(rest)), |folder| {
+        let Ok(log) = Log::open(folder, &options(0)).map(Arc::new) else {
+            return;
+        };
         let (state, single) = (State::read(Arc::clone(&log)), State::read_watched(log, &mut |_, _| {}));
         assert_eq!(state.image().topics().sums(), single.image().topics().sums());
         assert_eq!(state.problems().kept(), single.problems().kept());
         for (one, other) in state.image().topics().iter().zip(single.image().topics().iter()) {
             assert_eq!(one.partitions(), other.partitions());
         }
-        let (tree, derived) = (Tree::new(&state, Secrets::Masked), Derived::of(&state));
-        let Some(kind) = Kind::ALL.get(usize::from(choice) % (Kind::ALL.len() + 1)) else {
-            return assert!(tree.kafka_lines(&mut |_| Ok::<(), ()>(())).is_ok());
-        };
-        for object in kraftlens::model::ids(&state, *kind).into_iter().filter_map(|id| derived.object(id)) {
-            let fields = object.fields(Some(&derived));
-            black_box((serde_json::to_string(&fields).expect("fields are JSON"), fields.lines()));
-        }
+        let everything = Selection { volatile: true, ..Selection::default() };
+        assert_eq!(diff(&state, &single, &everything, &mut |found| Err(Box::new(found))), Ok(()));
     });
 }
 
-/// All rules, on any records.
+/// What `audit` runs; `@` is the path. Add new ones at the end, since inputs name them by their place.
+pub const COMMANDS: &[&str] = &[
+    "audit @",
+    "audit @ --all",
+    "audit @ -o json",
+    "audit @ -o sarif",
+    "audit @ -o junit",
+    "info @",
+    "info @ --all",
+    "info @ -o json",
+    "whatif @",
+    "whatif @ 1 -o json",
+    "whatif @ 2,controller:1",
+    "preflight @ 4.4 --all",
+    "preflight @ 3.6 --downgrade",
+    "growth @",
+    "verify @",
+    "diff @ --from 4",
+    "diff @ --from 8 --verbose --all",
+    "diff @ --from 8 --risk",
+    "diff @ --from 4 -o json",
+    "diff @ --from 8 -o commands",
+    "diff @ @ --to 4 --risk",
+    "diff @ @ --to 4 -o commands",
+    "history @",
+    "history @ topics",
+    "history @ broker:1",
+    "history @ configs -o jsonl",
+    "records @",
+    "records @ --raw --from 8 --to 8",
+    "records @ -o jsonl",
+    "records @ -o dump-log",
+    "tree @ /",
+    "tree @ / -o jsonl",
+    "tree @ -o kafka",
+    "ls @ /image/*/*",
+    "list topics @",
+    "list partitions @",
+    "list partitions @ -o jsonl",
+    "list brokers @",
+    "list configs @ -o csv",
+    "list effective-configs @",
+    "list acl:topic:t @",
+    "list problems @",
+    "diff @ --from 5 -o commands",
+];
+
+/// Asserts that text cannot act on a terminal.
+fn assert_harmless(text: &str) {
+    // No early exit: the fuzzer would record a comparison for each byte.
+    let mut has = [false; 256];
+    text.bytes().for_each(|byte| has[usize::from(byte)] = true);
+    has[usize::from(b'\n')] = false;
+    let acts = has[..32].contains(&true) || has[127] || text.contains('\u{9b}') || text.contains('\u{202e}');
+    assert!(!acts, "a raw control character in {text:?}");
+}
+
+/// The audit and the other commands, on any records: text is harmless, JSON is valid, and passwords are masked. The
+/// first byte chooses the command, the second is the shape of the files.
+#[cfg(feature = "tui")]
 pub fn audit(data: &[u8]) {
-    with_records(data, |log| drop(kraftlens::audit::audit(&log, &Default::default())));
+    use kraftlens::cli::Rehearsal;
+    use std::cell::OnceCell;
+    thread_local! {
+        static PARSED: [OnceCell<Rehearsal>; COMMANDS.len()] = const { [const { OnceCell::new() }; COMMANDS.len()] };
+    }
+    let [choice, shape, rest @ ..] = data else {
+        return;
+    };
+    let (choice, values) = (usize::from(*choice) % COMMANDS.len(), parts(rest));
+    let line = COMMANDS[choice];
+    with_files(&files_of(*shape, &values), |folder| {
+        let words = line.split(' ').map(|word| if word == "@" { folder.to_str().expect("a plain path") } else { word });
+        let printed = PARSED.with(|all| all[choice].get_or_init(|| Rehearsal::new(words).expect(line)).run());
+        let [out, err] = printed.expect(line).map(|bytes| String::from_utf8(bytes).expect(line));
+        let assert_json = |text: &str| {
+            assert!(text.is_empty() || serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok(), "{line}: {text}");
+        };
+        match line.rsplit(' ').next() {
+            Some("json" | "sarif") => assert_json(&out),
+            Some("jsonl") => out.lines().for_each(assert_json),
+            _ => assert_harmless(&out),
+        }
+        assert_harmless(&err);
+        // An escape shows that a word is hostile. In a command for pasting, it must be in quotes.
+        for flag in ["--topic ", "--entity-name ", "--delete-config ", "--bootstrap-server ", "--bootstrap-controller "]
+        {
+            let is_bare = |rest: &str| rest.trim_start_matches(char::is_alphanumeric).starts_with("\\x");
+            let has_bare = out.contains(flag) && out.split(flag).skip(1).any(is_bare);
+            assert!(!has_bare || String::from_utf8_lossy(rest).contains(flag.trim()), "{line}: bare {flag}in {out}");
+        }
+        if out.contains(cluster::PASSWORD) || err.contains(cluster::PASSWORD) {
+            // In a record that was changed it may be no password any more.
+            let sound = cluster::with_passwords();
+            let mut changed = values.iter().filter(|value| !sound.iter().any(|sound| sound == *value));
+            let is_public = changed.any(|value| String::from_utf8_lossy(value).contains(cluster::PASSWORD));
+            assert!(is_public, "{line} shows a password: {out}{err}");
+        }
+    });
 }
 
 /// A segment, or a snapshot, of any bytes. The first byte chooses the trust, whether CRCs are put
@@ -546,8 +656,22 @@ pub fn filter(data: &[u8]) {
     }
 }
 
-/// The browser: keys, the mouse and sizes of the screen, as `kraftlens::tui::rehearse` reads them.
+/// The browser over a small cluster, with a few events as `Stage::play` reads them: what it shows is harmless, and
+/// passwords are masked. Only the last screen is drawn, since the earlier ones are those of shorter inputs.
 #[cfg(feature = "tui")]
 pub fn browser(data: &[u8]) {
-    STATE.with(|state| kraftlens::tui::rehearse(std::slice::from_ref(state), data));
+    use kraftlens::tui::Stage;
+    thread_local! {
+        static STAGE: (Stage, tempfile::TempDir) = {
+            let folder = tempfile::tempdir().expect("a temporary folder");
+            for (name, bytes) in files_of(8, &parts(&cluster::whole().join(SEPARATOR))) {
+                std::fs::write(folder.path().join(name), bytes).expect("a temporary file");
+            }
+            (Stage::open(&[folder.path()]).expect("a sound log"), folder)
+        };
+    }
+    let script = &data[..data.len().min(12)];
+    let shown = STAGE.with(|(stage, _)| stage.play(script, usize::MAX));
+    assert_harmless(&shown);
+    assert!(script.contains(&b'S') || !shown.contains(cluster::PASSWORD), "a password in {shown}");
 }

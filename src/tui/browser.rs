@@ -66,7 +66,9 @@ impl Browser {
             focus: Focus::View,
             directory: None,
         };
-        browser.judge(false);
+        if browser.world.judged.is_none() {
+            browser.judge(false);
+        }
         browser
     }
 
@@ -89,7 +91,9 @@ impl Browser {
         let work = world.work.clone();
         self.world = world;
         self.detail = None;
-        self.judge(false);
+        if self.world.judged.is_none() {
+            self.judge(false);
+        }
         // Hidden views are refreshed lazily.
         self.world.work = work.later();
         let shown = self.trails.last_mut().and_then(|trail| trail.views.pop());

@@ -39,7 +39,7 @@ mod world;
 #[cfg(test)]
 mod tests;
 
-pub use rehearsal::{Rehearsal, rehearse};
+pub use rehearsal::{Rehearsal, Stage};
 #[cfg(unix)]
 pub(crate) use terminal::{end_frames, give_back};
 pub use theme::Theme;

@@ -1,31 +1,35 @@
 //! Drives the browser without a terminal, for benchmarks, random walks and fuzzing.
 
-use super::keys::{BINDINGS, Key};
-use super::model::{Action, Content, Model, Reading};
+use super::keys::{BINDINGS, Command, Key};
+use super::line::LineEditor;
+use super::model::{Action, Content, Mode, Model, Reading};
 use super::theme::Theme;
 use super::work::{Watch, Work};
 use super::world::{Given, Loaded};
 use super::{Commands, Completion, Seen, frame};
+use crate::error::Result;
 use crate::image::{State, Stop, Timeline};
+use crate::log::Options;
 use crate::tree::Secrets;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
+use ratatui::buffer::{Buffer, Cell};
+use ratatui::layout::Rect;
+use std::path::Path;
 use std::sync::Arc;
 
-/// What is typed where a character is wanted.
-const TYPED: [char; 26] = [
-    '/', ':', 'a', 'b', 'e', 'i', 'm', 'n', 'o', 'r', 's', 't', '1', '3', '*', '?', '"', '\\', '{', '=', '>', ' ',
-    '日', 'e', '\u{301}', '\u{202e}',
-];
-/// How many steps go by between two frames.
-const FRAME: usize = 4;
+/// Characters that take other room than their bytes suggest.
+const UNUSUAL: [char; 4] = ['日', '\u{301}', '\u{202e}', '\x1b'];
+/// Lines for `:` that chance would hardly type.
+const LINES: [&str; 8] = ["partitions", "features", "files", "cd /image/topics", "offset 5", "@start", "@3..9", "@-2m"];
 
 /// Answers with the words of the line.
 struct Echo;
 
 impl Commands for Echo {
     fn words(&self, line: &str, _: &str) -> Vec<String> {
-        line.split_whitespace().map(str::to_owned).collect()
+        // The browser would search the disk for these.
+        line.split_whitespace().filter(|word| !["diff", "compare"].contains(word)).map(str::to_owned).collect()
     }
 
     fn has(&self, name: &str) -> bool {
@@ -115,53 +119,90 @@ impl Rehearsal {
     }
 }
 
-/// Decodes bytes into events, applies them and draws the result.
-///
-/// # Panics
-/// When the browser does, draws outside its screen, or has its cursor where nobody sees it.
-pub fn rehearse(states: &[Arc<State>], script: &[u8]) {
-    let states: Vec<Loaded> = states.iter().cloned().map(Loaded::new).collect();
-    let bound: Vec<Key> = BINDINGS.iter().flat_map(|b| b.keys).copied().collect();
-    let mut model = Model::new(Reading::default(), given(), (80, 24));
-    let mut script = script.iter().copied();
-    let mut step = 0usize;
-    while let Some(what) = script.next() {
-        let mut next = |end: u8| u16::from(script.next().unwrap_or(0).checked_rem(end).unwrap_or(0));
-        let action = match what {
-            0..6 => Some(Action::Resize(next(130), next(45))),
-            6..18 => Some(Action::Click { column: next(130), row: next(45), double: what < 12 }),
-            18..24 => {
-                Some(Action::Wheel { column: next(130), row: next(45), by: isize::from(what).saturating_sub(20) })
+/// Logs that are read and diagnosed once, for many scripts to be played on.
+#[derive(Debug)]
+pub struct Stage {
+    logs: Vec<Loaded>,
+    /// The keys that are not printable ASCII.
+    keys: Vec<Key>,
+}
+
+impl Stage {
+    /// Each script begins at the end of the first log.
+    ///
+    /// # Errors
+    /// When a path cannot be read.
+    pub fn open(paths: &[impl AsRef<Path>]) -> Result<Self> {
+        let mut logs = Vec::new();
+        for path in paths {
+            let (timeline, stop) = Timeline::open(path.as_ref(), Options::default(), &())?;
+            let mut loaded = Loaded::first(timeline, stop);
+            if let Content::Ready(browser) = Rehearsal::of(loaded.clone()).model.content {
+                loaded.judged = browser.world.judged;
             }
-            // Each is diagnosed again, which takes as long as a hundred keys.
-            24 => {
-                let loaded = states.get(usize::from(next(8))).or(states.first());
-                loaded.map(|loaded| Action::Loaded(Box::new(Ok(loaded.clone()))))
-            }
-            25..100 => {
-                let typed = TYPED.iter().cycle().nth(what.saturating_sub(25).into());
-                typed.and_then(|c| model.action(Key::Char(*c)))
-            }
-            _ => {
-                let at = usize::from(what.saturating_sub(100));
-                let key = bound.get(at.checked_rem(bound.len()).unwrap_or(0));
-                key.and_then(|key| model.action(*key))
-            }
-        };
-        if let Some(action) = action {
-            model.update(action);
+            logs.push(loaded);
         }
-        let (columns, rows) = model.size;
-        if step.is_multiple_of(FRAME)
-            && columns > 0
-            && rows > 0
-            && let Ok(mut screen) = Terminal::new(TestBackend::new(columns, rows))
-        {
-            let _ = screen.draw(|frame| frame::draw(&model, Theme::Colours, frame));
-        }
-        assert!(sees_cursor(&model), "the cursor is outside at step {step}");
-        step = step.saturating_add(1);
+        let named = BINDINGS.iter().flat_map(|b| b.keys).copied().filter(|key| !matches!(key, Key::Char(_)));
+        Ok(Self { logs, keys: named.chain(UNUSUAL.map(Key::Char)).collect() })
     }
+
+    /// Plays bytes as events: printable ASCII and `\n` are those keys, the rest are other keys, the mouse and sizes of
+    /// the screen. Draws after `every` events and at the end. Returns the last screen, its message and what was copied.
+    ///
+    /// # Panics
+    /// When the browser does, draws outside its screen, or has its cursor where nobody sees it.
+    pub fn play(&self, script: &[u8], every: usize) -> String {
+        let mut model = Model::new(Reading::default(), given(), (0, 0));
+        self.load(0).map(|action| model.update(action));
+        // Most scripts leave the overview at once, so it is not laid out before the first event.
+        model.size = (64, 12);
+        let mut script = script.iter().copied();
+        for step in 1usize.. {
+            let Some(what) = script.next() else { break };
+            let mut next = |end: u8| u16::from(script.next().unwrap_or(0).checked_rem(end).unwrap_or(0));
+            let action = match what {
+                0..3 => Some(Action::Resize(next(150), next(26))),
+                3 => self.load(next(8).into()),
+                4..10 => {
+                    Some(Action::Wheel { column: next(150), row: next(26), by: isize::from(what).saturating_sub(7) })
+                }
+                10..16 => model.action(Key::Enter),
+                16..24 => Some(Action::Click { column: next(150), row: next(26), double: what < 20 }),
+                24..32 => {
+                    if let (Mode::Panes, Some(line)) = (&model.mode, LINES.get(usize::from(what % 8))) {
+                        model.mode = Mode::GoTo { line: LineEditor::new(*line), hint: None, back: 0 };
+                    }
+                    model.action(Key::Enter)
+                }
+                b' '..=b'~' => model.action(Key::Char(what.into())),
+                _ => self.keys.iter().cycle().nth(what.into()).and_then(|key| model.action(*key)),
+            };
+            if let Content::Ready(browser) = &mut model.content {
+                browser.world.keeps_diagnosis = true;
+            }
+            // The search for a healthy state is many audits, and then a move like any other.
+            let action = action.filter(|action| !matches!(action, Action::Do(Command::Healthy)));
+            model.update(action.unwrap_or(Action::Worked));
+            assert!(sees_cursor(&model), "the cursor is outside at step {step}");
+            if step.is_multiple_of(every) {
+                screen(&model);
+            }
+        }
+        let said = model.message.iter().chain(&model.copied).map(String::as_str);
+        screen(&model).content.iter().map(Cell::symbol).chain(said).collect()
+    }
+
+    fn load(&self, log: usize) -> Option<Action> {
+        let loaded = self.logs.get(log).or(self.logs.first())?;
+        Some(Action::Loaded(Box::new(Ok(loaded.clone()))))
+    }
+}
+
+fn screen(model: &Model) -> Buffer {
+    let mut buffer = Buffer::empty(Rect::new(0, 0, model.size.0, model.size.1));
+    let cursor = frame::paint(model, Theme::Colours, &mut buffer);
+    assert!(cursor.is_none_or(|cursor| buffer.area.contains(cursor.into())));
+    buffer
 }
 
 /// Whether the cursor is in the window of its view, where there is room for one.

@@ -23,6 +23,8 @@ pub(super) struct Loaded {
     /// A mark that was set on the way.
     pub(super) mark: Option<Mark>,
     pub(super) said: Option<&'static str>,
+    /// Its diagnosis, if it has been shown before.
+    pub(super) judged: Option<Arc<Judged>>,
     /// The timeline; set only on the first load.
     pub(super) timeline: Option<(SharedTimeline, Options)>,
 }
@@ -30,7 +32,15 @@ pub(super) struct Loaded {
 impl Loaded {
     /// A state by itself.
     pub(super) fn new(state: Arc<State>) -> Self {
-        Self { here: Here::alone(&state), changed: Arc::default(), mark: None, said: None, timeline: None, state }
+        Self {
+            here: Here::alone(&state),
+            changed: Arc::default(),
+            mark: None,
+            said: None,
+            judged: None,
+            timeline: None,
+            state,
+        }
     }
 
     /// The state that a timeline was opened at.
@@ -50,7 +60,7 @@ impl Loaded {
         let tree = Tree::new(&stop.state, Secrets::Masked);
         let changed = Arc::new(tree.changed(&stop.effects.changes));
         let state = Arc::new(stop.state);
-        Self { here, changed, mark: None, said: None, timeline: None, state }
+        Self { here, changed, mark: None, said: None, judged: None, timeline: None, state }
     }
 }
 
@@ -80,6 +90,8 @@ pub(super) struct World {
     pub(super) secrets: Secrets,
     /// The diagnosis, once it is ready.
     pub(super) judged: Option<Arc<Judged>>,
+    /// Whether other moments take over this diagnosis. Only for random keys, where audits would take most of the time.
+    pub(super) keeps_diagnosis: bool,
     /// Starts what may take longer than a frame.
     pub(super) work: Work,
     /// Runs the commands of `kraftlens`.
@@ -105,10 +117,11 @@ impl std::fmt::Debug for World {
 
 impl World {
     pub(super) fn new(loaded: Loaded, given: Given) -> Self {
-        let Loaded { state, here, changed, mark, said: _, timeline } = loaded;
+        let Loaded { state, here, changed, mark, said: _, judged, timeline } = loaded;
         let Given { secrets, work, commands, now, .. } = given;
         Self {
-            judged: None,
+            judged,
+            keeps_diagnosis: false,
             state,
             secrets,
             work,
@@ -130,6 +143,7 @@ impl World {
             changed: self.changed.clone(),
             mark: self.mark.clone(),
             said: None,
+            judged: self.judged.clone(),
             timeline: None,
         }
     }
@@ -144,7 +158,8 @@ impl World {
             now: self.now,
         };
         let mark = loaded.mark.clone().or_else(|| self.mark.clone());
-        Self { mark, options: self.options.clone(), ..Self::new(loaded, given) }
+        let judged = if self.keeps_diagnosis { self.judged.clone() } else { loaded.judged.clone() };
+        Self { mark, judged, options: self.options.clone(), ..Self::new(loaded, given) }
     }
 
     /// The same state at a later end of the log.

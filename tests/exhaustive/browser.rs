@@ -1,12 +1,10 @@
 //! A million random keys, clicks and sizes of the screen: the browser neither panics nor hangs, draws inside
 //! its screen, and keeps its cursor in sight.
 
-use kraftlens::image::State;
-use kraftlens::log::{Log, Options};
+use kraftlens::tui::Stage;
 use rayon::prelude::*;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
-use std::sync::Arc;
 
 const SAMPLES: [&str; 4] = [
     "sample-snapshots/every-record",
@@ -15,24 +13,20 @@ const SAMPLES: [&str; 4] = [
     "sample-snapshots/transactions",
 ];
 const WALKS: u64 = 100;
-/// Of which 10,000 events are made: one in ten takes more than a byte.
-const BYTES: usize = 12_500;
+/// Of which 10,000 events are made: some take more than a byte.
+const BYTES: usize = 11_500;
 
 #[test]
 fn a_million_keys_do_not_bring_the_browser_down() {
-    let states = SAMPLES.map(|sample| {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(sample);
-        Arc::new(State::read(Arc::new(Log::open(&path, &Options::default()).unwrap())))
-    });
+    let paths = SAMPLES.map(|sample| Path::new(env!("CARGO_MANIFEST_DIR")).join(sample));
     let ends_badly = |walk: &u64| {
         let mut seed = *walk;
         let random = std::iter::repeat_with(|| {
             seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
             seed.to_be_bytes()[0]
         });
-        // The first byte has a state read.
-        let script: Vec<u8> = std::iter::once(24).chain(random).take(BYTES).collect();
-        let walked = AssertUnwindSafe(|| kraftlens::tui::rehearse(&states, &script));
+        let script: Vec<u8> = random.take(BYTES).collect();
+        let walked = AssertUnwindSafe(|| Stage::open(&paths).unwrap().play(&script, 4));
         catch_unwind(walked).is_err()
     };
     let bad: Vec<u64> = (0..WALKS).into_par_iter().filter(ends_badly).collect();

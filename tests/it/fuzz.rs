@@ -1,6 +1,9 @@
 //! The bodies of the fuzz targets, on their seeds and on small changes of them, so that none of them
 //! rots and a plain test run meets what is easy to find.
 
+#[allow(dead_code, unreachable_pub, reason = "the fuzz crate uses and shows all")]
+#[path = "../../fuzz/src/cluster.rs"]
+mod cluster;
 #[allow(unreachable_pub, reason = "the fuzz crate shows it")]
 #[path = "../../fuzz/src/corpus.rs"]
 mod corpus;
@@ -56,8 +59,8 @@ fn every_target_holds_on_its_seeds_and_on_small_changes_of_them() {
         assert!(!seeds.is_empty(), "{name} has no seeds");
         // Those that read files take a hundred times as long.
         let changes = match *name {
-            "browser" => 30,
-            "archive" | "audit" | "folder" | "image" => 100,
+            "audit" | "browser" => 30,
+            "archive" | "folder" | "image" => 100,
             "batches" | "carve" | "codecs" | "schema" | "side_files" | "filter" | "glob" => 500,
             _ => 5000,
         };

@@ -22,16 +22,22 @@ use ratatui::widgets::{Scrollbar, ScrollbarOrientation, ScrollbarState, Stateful
 
 /// Draws a frame.
 pub(super) fn draw(model: &Model, theme: Theme, frame: &mut Frame<'_>) {
-    let area = frame.area();
-    let buffer = frame.buffer_mut();
+    if let Some(cursor) = paint(model, theme, frame.buffer_mut()) {
+        frame.set_cursor_position(cursor);
+    }
+}
+
+/// Fills an empty screen. Returns the column and row of the cursor when something is typed.
+pub(super) fn paint(model: &Model, theme: Theme, buffer: &mut Buffer) -> Option<(u16, u16)> {
+    let area = buffer.area;
     if area.width < MIN_WIDTH || area.height < MIN_HEIGHT {
         let mut pen = Pen::new(buffer, area);
         pen.write("terminal too small", Style::new());
-        return;
+        return None;
     }
     if let Mode::Help { top, .. } = model.mode {
         help::draw(model, top, theme, area, buffer);
-        return;
+        return None;
     }
     if let Some(nodes) = model.nodes.as_ref().filter(|_| model.is_choosing) {
         let [body, said, keys] =
@@ -41,24 +47,21 @@ pub(super) fn draw(model: &Model, theme: Theme, frame: &mut Frame<'_>) {
         footer::say(message, theme.style(Role::Title), said, buffer);
         if let Mode::Filter { line } = &model.mode {
             let column = footer::prompt("/", line, theme, &mut Pen::new(buffer, keys));
-            frame.set_cursor_position((column, keys.y));
-            return;
+            return Some((column, keys.y));
         }
         let last = [Command::Help, Command::Close];
         footer::hints(&[Command::Open, Command::Filter], &last, "quit", theme, keys, buffer);
-        return;
+        return None;
     }
     let browser = match &model.content {
         Content::Loading(reading) => {
             loading::draw(reading, theme, area, buffer);
-            return;
+            return None;
         }
         Content::Ready(browser) => browser,
     };
     // The screen may have another size than the last action knew.
-    let Some(layout) = browser.layout((area.width, area.height)) else {
-        return;
-    };
+    let layout = browser.layout((area.width, area.height))?;
     header::draw(browser, theme, &layout, buffer);
     if let (Some(area), Some(view)) = (layout.view, browser.view()) {
         let area = beside_scrollbar(area, view).intersection(buffer.area);
@@ -100,10 +103,7 @@ pub(super) fn draw(model: &Model, theme: Theme, frame: &mut Frame<'_>) {
         }
         Mode::Panes | Mode::Filter { .. } | Mode::Help { .. } => {}
     }
-    let cursor = footer::draw(model, browser, theme, &layout, buffer);
-    if let Some(column) = cursor {
-        frame.set_cursor_position((column, layout.keys.y));
-    }
+    footer::draw(model, browser, theme, &layout, buffer).map(|column| (column, layout.keys.y))
 }
 
 /// The area left for the view. Command output may need the full width.

@@ -16,11 +16,10 @@ use super::frame;
 use super::keys::{self, Group, Key};
 use super::model::{Action, Content, Effect, Focus, Mode, Model, Reading};
 use super::rehearsal::keys_of;
-use super::rehearse;
 use super::theme::Theme;
 use super::work::{Watch, Work};
 use super::world::{Given, Loaded};
-use super::{Commands, Completion, Seen};
+use super::{Commands, Completion, Seen, Stage};
 use crate::image::Timeline;
 use crate::log::Options;
 use crate::tree::Secrets;
@@ -277,16 +276,14 @@ fn a_mark_stands_out_with_and_without_colours() {
 /// Numbers that are the same in each run (the constants of Knuth's MMIX).
 #[test]
 fn no_keys_bring_it_down() {
-    let states = [DYNAMIC, STATIC, MARKED, "sample-snapshots/every-record"];
-    let states = states.map(|path| sample(path).state);
+    let stage = Stage::open(&[DYNAMIC, STATIC, MARKED, "sample-snapshots/every-record"]).unwrap();
     for mut seed in 0..4u64 {
         let random = std::iter::repeat_with(|| {
             seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(12345);
             seed.to_be_bytes()[0]
         });
-        // The first byte has a state read.
-        let script: Vec<u8> = std::iter::once(24).chain(random).take(1000).collect();
-        rehearse(&states, &script);
+        let script: Vec<u8> = random.take(1000).collect();
+        stage.play(&script, 4);
     }
 }
 
