@@ -132,6 +132,8 @@ pub struct AtStake {
     pub without: Vec<NodeId>,
     /// Those of them that have no log at all.
     pub empty: Vec<NodeId>,
+    /// The voters to start first: a bare majority, which cannot elect a leader without the vote of a holder.
+    pub first: Vec<NodeId>,
 }
 
 /// The voters here could elect a leader, but too few have an intact log to guarantee all committed records.
@@ -612,8 +614,14 @@ fn at_stake(keep: usize, histories: &[History], copies: &[Copy<'_>]) -> Option<A
         return None;
     }
     let empty: Vec<NodeId> = nodes(&|copy, _| copy.end == Offset(0)).difference(&holders).copied().collect();
-    let lagging = all.iter().filter(|(copy, _)| votes.voter(copy).is_some_and(|id| without.contains(&id)));
-    let from = lagging.map(|(_, end)| *end).max()?;
+    let end_of = |id| all.iter().filter(|(copy, _)| votes.voter(copy) == Some(id)).map(|(_, end)| *end).max();
+    let mut lagging = without.clone();
+    lagging.sort_by_cached_key(|id| (empty.contains(id), std::cmp::Reverse(end_of(*id))));
+    // At worst the majority with the shortest logs elects the longest of them.
+    let half = votes.voters.len().div_euclid(2);
+    let from = end_of(*lagging.iter().nth_back(half)?)?;
+    let mut first: Vec<NodeId> = holders.iter().chain(&lagging).copied().take(half.saturating_add(1)).collect();
+    first.sort_unstable();
     // After any stop, the last node has a few extra records: no-ops and those of its own shutdown.
     let is_damaged = all.iter().any(|(copy, _)| copy.errors > 0);
     let is_stop = !is_damaged && Shutdown::of(best.log).is_some_and(|stop| stop.begin <= from);
@@ -621,7 +629,14 @@ fn at_stake(keep: usize, histories: &[History], copies: &[Copy<'_>]) -> Option<A
         !(is_stop && DecodedRecord::of(best.log, record).record().is_some_and(|record| Shutdown::writes(record)))
     };
     let is_lost = !empty.is_empty() || changes(best.log, from).any(|record| matters(&record));
-    is_lost.then(|| AtStake { from, to: best.kept.plus(-1), holders: holders.into_iter().collect(), without, empty })
+    is_lost.then(|| AtStake {
+        from,
+        to: best.kept.plus(-1),
+        holders: holders.into_iter().collect(),
+        without,
+        empty,
+        first,
+    })
 }
 
 /// Checks whether committed records may exist only on absent voters. Any majority includes a voter that has them,

@@ -353,6 +353,20 @@ fn records_on_a_node_without_a_vote_are_still_at_stake() {
     assert_eq!([7, 2].map(from), [Some(Offset(1)), None]);
 }
 
+#[test]
+fn of_five_voters_any_three_can_elect() {
+    let voters = [1, 2, 3, 4, 5];
+    let short = |id| Node::new(id).leader(1, 1, &voters, &voters);
+    let long = |id| short(id).level(1, 21);
+    let with = |third: Node| {
+        let nodes = [long(1).noops(1, 1), long(2), third, short(4), short(5)];
+        only(&compare(&nodes.map(Node::state))).at_stake.clone().map(|found| (found.from, found.first))
+    };
+    assert_eq!(with(short(3)), Some((Offset(1), [1, 2, 3].map(NodeId).to_vec())));
+    assert_eq!(with(Node::new(3)), Some((Offset(1), [1, 2, 4].map(NodeId).to_vec())));
+    assert_eq!(with(long(3)), None);
+}
+
 /// Which of two copies is to be kept.
 fn kept(copies: [State; 2]) -> usize {
     only(&compare(&copies)).best.copy

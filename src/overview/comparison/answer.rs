@@ -538,34 +538,25 @@ impl<'a> Names<'a> {
     }
 
     /// Who must start first.
-    fn first(&self, AtStake { from, to, holders, without, empty }: &AtStake) -> Answer {
+    fn first(&self, AtStake { from, to, holders, without, empty, first }: &AtStake) -> Answer {
         let (holder, nodes) = (listed(holders), if holders.len() == 1 { "node" } else { "nodes" });
-        let words = format!("Start {nodes} {holder} first: offsets {from} to {to} are on no other voter.");
+        let are = if without.len() > first.len() { "missing on most voters" } else { "on no other voter" };
+        let words = format!("Start {nodes} {holder} first: offsets {from} to {to} are {are}.");
         let why =
             format!("nodes {} could elect a leader without these records, and they would be lost", listed(without));
         let answer =
             Answer::new(Severity::Error, words).repairs(&self.truncated(without)).why(why).step(self.save_all());
-        if empty.is_empty() {
-            return answer
-                .step(format!("start {nodes} {holder} and one other voter; start the rest when they have a leader"));
-        }
-        let others = without.iter().filter(|id| !empty.contains(id));
-        let mut first: Vec<NodeId> = holders.iter().chain(others).copied().collect();
         // Checked with Kafka 4.4.0: an empty voter gives its vote to the one with the records.
-        let missing = self.cluster.election.needed.saturating_sub(first.len()).min(empty.len());
-        let (needed, rest) = empty.split_at_checked(missing).unwrap_or_default();
-        first.extend(needed);
-        first.sort_unstable();
-        let nodes = if first.len() == 1 { "node" } else { "nodes" };
-        let answer = answer.step(format!("start {nodes} {}", listed(&first)));
-        let whose = match rest {
-            [] => return answer,
-            [one] => format!("node {one}, whose disk is empty,"),
-            all => format!("nodes {}, whose disks are empty,", listed(all)),
+        let answer = answer.step(format!("start nodes {}", listed(first)));
+        let rest: Vec<_> = self.cluster.election.voters.iter().filter(|id| !first.contains(id)).collect();
+        let whose = match rest.as_slice() {
+            [one] if empty.contains(one) => format!("node {one}, whose disk is empty,"),
+            _ => "the rest".to_owned(),
         };
         let server = self.server();
-        answer
-            .step(format!("start {whose} when `kafka-metadata-quorum.sh {server} describe --replication` shows no lag"))
+        answer.step(format!(
+            "start {whose} when `kafka-metadata-quorum.sh {server} describe --replication` shows no lag on the running nodes"
+        ))
     }
 
     /// What the voters that are not here may have.
