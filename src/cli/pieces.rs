@@ -14,8 +14,7 @@ pub(crate) fn room_for(rows: &Range<usize>) -> String {
 }
 
 /// Formats `rows` in parallel pieces and passes each to `print` in order, with its end row. `make` must format at least
-/// one row and may stop early, ideally once the piece reaches [`LONG`] bytes. The caller waits for rayon's threads, so
-/// it must not be one of them.
+/// one row and may stop early, ideally once the piece reaches [`LONG`] bytes.
 pub(crate) fn in_order<T: Send>(
     rows: Range<usize>,
     make: &(dyn Fn(Range<usize>) -> (T, usize) + Sync),
@@ -36,6 +35,8 @@ pub(crate) fn in_order<T: Send>(
                 next = end;
             }
             let Some((from, end, made)) = begun.pop_front() else { return Ok(()) };
+            // If this is a thread of the pool, there may be no other to do the work.
+            while rayon::yield_local() == Some(rayon::Yield::Executed) {}
             let (piece, stopped) = made.recv().map_err(io::Error::other)?;
             let stopped = stopped.clamp(from.saturating_add(1), end);
             print(piece, stopped)?;
@@ -52,6 +53,12 @@ pub(crate) fn in_order<T: Send>(
 #[cfg(test)]
 mod tests {
     use super::in_order;
+
+    #[test]
+    fn the_only_thread_of_a_pool_does_not_wait_for_itself() {
+        let pool = rayon::ThreadPoolBuilder::new().num_threads(1).build().unwrap();
+        pool.install(all_rows_come_once_and_in_order_wherever_pieces_stop);
+    }
 
     #[test]
     fn all_rows_come_once_and_in_order_wherever_pieces_stop() {
