@@ -146,7 +146,9 @@ impl<'a, O: Observer> Pass<'a, O> {
         }
         let mut at = batches.start;
         while at < end {
-            let piece = next_piece(log, at, end);
+            // Only bulk reading gains from large pieces.
+            let is_single = self.reader.observer.hears() == Hears::All;
+            let piece = next_piece(log, at, if is_single { at.saturating_add(1) } else { end });
             at = piece.end;
             self.read_batches(piece.clone());
             if !progress.go_on(bytes_of(log, piece)) {

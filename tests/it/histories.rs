@@ -112,3 +112,21 @@ fn partitions_applied_at_once_are_those_applied_one_by_one() {
     check(folder.path());
     assert!(partitions > 3500, "{partitions}");
 }
+
+#[test]
+fn a_history_ends_with_the_batch_in_which_its_output_fails() {
+    let folder = tempfile::tempdir().unwrap();
+    crate::large::checkpoint(folder.path(), 1, 20);
+    crate::large::changes(folder.path(), &[crate::large::topic_id(0)], 20, 1);
+    let log = Arc::new(Log::open(folder.path(), &Options::default()).unwrap());
+    let events = |fails: bool| {
+        let (failed, mut count) = (std::cell::OnceCell::<std::io::Error>::new(), 0);
+        let sink = |_: &Event<'_>| {
+            count += 1;
+            fails.then(|| failed.set(std::io::ErrorKind::BrokenPipe.into()));
+        };
+        Events::new(&log, Query::Kind(Kind::Partition), Bounds::default(), sink).read(&log, &failed);
+        count
+    };
+    assert_eq!([true, false].map(events), [20, 40]);
+}

@@ -151,7 +151,7 @@ pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>
     let width = console.width();
     let mut out = Waiting { out: &mut *console.out, held: Vec::new(), is_over: args.format != Format::Text };
     form.begin(&log, &mut out)?;
-    let mut written = Ok(());
+    let failed = std::cell::OnceCell::new();
     let (mut deleted, mut created) = (None, None);
     let history = History::new(&log, object.clone(), bounds, |event: &Event<'_>| {
         match event.kind {
@@ -160,17 +160,19 @@ pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>
             EventKind::Created => created = Some(time_of(event)),
             _ => {}
         }
-        if written.is_ok() {
-            written = form.event(event, &mut out);
+        if failed.get().is_none()
+            && let Err(error) = form.event(event, &mut out)
+        {
+            drop(failed.set(error));
         }
     });
-    let Some((state, history)) = history.read(&log, &()) else {
-        return Ok(Outcome::default());
+    let Some((state, history)) = history.read(&log, &failed) else {
+        return failed.into_inner().map_or(Ok(Outcome::default()), |error| Err(error.into()));
     };
     let (met, told) = (history.met(), history.told());
     let hints = if met == 0 { near(object, state.image(), history.names()) } else { Vec::new() };
     drop(history);
-    written?;
+    failed.into_inner().map_or(Ok(()), Err)?;
     common.warnings.add(&state);
     form.end(&mut out)?;
     // `history PATH orders-1`: the name is not a topic, but it matches another object.

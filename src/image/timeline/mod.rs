@@ -54,6 +54,15 @@ impl Progress for () {
     }
 }
 
+/// Goes on until there is an error, such as a closed pipe.
+impl Progress for std::cell::OnceCell<std::io::Error> {
+    fn expect(&self, _: usize) {}
+
+    fn go_on(&self, _: usize) -> bool {
+        self.get().is_none()
+    }
+}
+
 /// A state on a timeline.
 #[derive(Clone, Debug)]
 pub struct Stop {
