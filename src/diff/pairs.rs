@@ -60,10 +60,11 @@ impl<'a> States<'a> {
     }
 
     /// Whether a single record defines the object in each state, and the two records are byte-identical.
+    #[inline(always)]
     pub(super) fn have_same_record(self, before: Part<'_>, after: Part<'_>) -> bool {
-        let value = |image: &'a Image, part: Part<'_>| image.log().value(part.only_record()?);
-        let old = value(self.before, before);
-        old.is_some() && old == value(self.after, after)
+        let (Some(old), Some(new)) = (before.only_record(), after.only_record()) else { return false };
+        let old = self.before.log().value(old);
+        old.is_some() && old == self.after.log().value(new)
     }
 
     fn of_kind(self, kind: Kind) -> impl Iterator<Item = Pair<'a>> {

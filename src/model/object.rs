@@ -44,6 +44,7 @@ pub enum Part<'a> {
 
 impl Part<'_> {
     /// The record that last set it.
+    #[inline(always)]
     fn set_by(self) -> Option<RecordRef> {
         match self {
             Part::Level(_, at) | Part::ProducerIds(_, at) | Part::Mirror(at) => at,
@@ -60,6 +61,7 @@ impl Part<'_> {
     }
 
     /// The record that fully defines the object, or `None` if no single record does.
+    #[inline(always)]
     pub fn only_record(self) -> Option<RecordRef> {
         match self {
             Part::Broker(broker) if broker.last != broker.registration => None,

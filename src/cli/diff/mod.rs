@@ -226,26 +226,27 @@ fn print(
     let most = args.limit.unwrap_or(u64::MAX);
     let mut counts = Counts::default();
     let (before, after) = (&inputs.0.state, &inputs.1.state);
-    let mut judged = Vec::new();
+    let shown = usize::try_from(most).unwrap_or(usize::MAX);
+    // Worst risk first, no risk last.
+    let mut judged = std::collections::BTreeMap::<_, Vec<_>>::new();
     let risks = args.risk.then(|| Risks::between(before, after));
     let mut each = |show: &mut Show<'_>| {
         diff(before, after, selection, &mut |difference| {
             let risks = risks.as_ref().map(|risks| risks.of(&difference));
             counts.add(&difference, risks.as_deref());
             match risks {
-                Some(risks) => judged.push((difference, risks)),
+                Some(risks) => {
+                    let alike = judged.entry((risks.is_empty(), risks.first().map(|risk| risk.code))).or_default();
+                    if alike.len() < shown {
+                        alike.push((difference, risks));
+                    }
+                }
                 None if counts.total() <= most => show(&difference, None)?,
                 None => {}
             }
             Ok::<_, Failure>(())
         })?;
-        // Worst risk first, no risk last; the sort is stable.
-        judged.sort_by_key(|(_, risks): &(_, Vec<Risk>)| {
-            let worst = risks.first().map(|risk| risk.code);
-            (worst.is_none(), worst)
-        });
-        let shown = usize::try_from(most).unwrap_or(usize::MAX);
-        for (difference, risks) in judged.iter().take(shown) {
+        for (difference, risks) in judged.values().flatten().take(shown) {
             show(difference, Some(risks))?;
         }
         Ok::<_, Failure>(())
