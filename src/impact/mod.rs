@@ -92,7 +92,6 @@ pub struct Without<'a> {
     /// Which topics allow unclean leader election.
     pub unclean: UncleanElections<'a>,
     pub gone: Gone,
-    live: BTreeSet<i32>,
     elr: bool,
     /// How many partitions lose a replica.
     pub touched: u64,
@@ -114,7 +113,7 @@ impl<'a> Without<'a> {
         }
         for topic in configs.image().topics().iter() {
             for partition in topic.partitions() {
-                without.pass(topic, partition);
+                without.pass(topic, &configs.image().partition(partition));
             }
         }
         without.hits.sort_by(worst_first);
@@ -129,9 +128,10 @@ impl<'a> Without<'a> {
         let mut all: BTreeMap<i32, Self> = ids.filter_map(without).collect();
         for topic in image.topics().iter() {
             for partition in topic.partitions() {
-                for id in image.partition(partition).replicas.iter() {
+                let view = image.partition(partition);
+                for id in view.replicas.iter() {
                     if let Some(without) = all.get_mut(&id) {
-                        without.pass(topic, partition);
+                        without.pass(topic, &view);
                     }
                 }
             }
@@ -145,14 +145,11 @@ impl<'a> Without<'a> {
     /// The initial value, before any partition is checked.
     fn unasked(configs: EffectiveConfigs<'a>, gone: Gone) -> Self {
         let image = configs.image();
-        let live = image.cluster().brokers().values();
-        let live = live.filter(|b| !b.fenced && !b.in_controlled_shutdown && !gone.brokers.contains(&b.id));
         let mut others = image.features().others();
         Self {
             image,
             min_isr: MinIsr::with(configs),
             unclean: UncleanElections::with(configs),
-            live: live.map(|b| b.id).collect(),
             elr: others.any(|(name, level, _)| **name == *ELR_VERSION && level > 0),
             touched: 0,
             leaderless_before: 0,
@@ -163,19 +160,19 @@ impl<'a> Without<'a> {
         }
     }
 
-    fn pass(&mut self, topic: &'a Arc<Topic>, partition: &'a Partition) {
-        let view = self.image.partition(partition);
-        if !self.lost(&view).any(|(_, lost)| lost) {
+    fn pass(&mut self, topic: &'a Arc<Topic>, view: &PartitionView<'a>) {
+        let partition = view.partition;
+        if !self.lost(view).any(|(_, lost)| lost) {
             return;
         }
         self.touched = self.touched.saturating_add(1);
-        let chances = self.chances_of(topic, &view);
+        let chances = self.chances_of(topic, view);
         let limit = self.min_isr.value(topic, partition);
         let under = |count: usize| i32::try_from(count).unwrap_or(i32::MAX) < limit.0;
         let leader = chances.leader;
         let harm = if partition.is_offline() {
             self.leaderless_before = self.leaderless_before.saturating_add(1);
-            if !self.takes_last_copy(&view, &chances.candidates) {
+            if !self.takes_last_copy(view, &chances.candidates) {
                 return;
             }
             match chances.unclean {
@@ -236,7 +233,8 @@ impl<'a> Without<'a> {
             Some(many) => many.contains(&id),
             None => left.contains(&id),
         };
-        let active = |id| self.live.contains(&id) && is_left(id);
+        let brokers = self.image.cluster().brokers();
+        let active = |id| is_left(id) && brokers.get(&id).is_some_and(|b| !b.fenced && !b.in_controlled_shutdown);
         let candidates = Candidates::without(view, self.elr, active, |id| !is_left(id));
         let before = view.partition.leader().0;
         let clean = match is_left(before) {
