@@ -5,7 +5,7 @@
 //!     cargo bench --bench commands -- OTHER        # beside another build of kraftlens
 //!     cargo bench --bench commands -- --count      # instructions, compared with those in instructions.txt
 //!
-//! Output is read from a pipe and dropped, unless a line says otherwise.
+//! Output is read from a pipe and dropped.
 
 #![allow(missing_docs, clippy::panic, clippy::unwrap_used, reason = "a bench that cannot go on has failed")]
 
@@ -52,29 +52,31 @@ fn main() -> ExitCode {
     let with_kafka = arguments.iter().any(|word| word == "--kafka");
     let other = arguments.iter().find(|word| !word.starts_with("--"));
     let snapshot = write_snapshot(&folder.path().join("large"), TOPICS, with_kafka);
-    let replay = || median_of(|| kafka_replay(&snapshot));
-    let kafka = with_kafka.then(|| (replay(), run(KAFKA, &snapshot, &["dump", "PATH"])));
-    let to_null = with_kafka.then(|| run_to(Stdio::null(), KAFKA, &snapshot, &["dump", "PATH"]));
-    if let Some(((replay, dump), to_null)) = kafka.zip(to_null) {
-        println!("Kafka: replay {replay:.2} s, kafka-dump-log {dump:.2} s, or {to_null:.2} s to /dev/null");
-    }
-    let read = median(OURS, &snapshot, READ);
-    println!("{:36} {:>8} {:>8} {:>8} {:>8}", "", "seconds", "reads", "x Kafka", "x other");
-    for command in COMMANDS {
-        let ours = median(OURS, &snapshot, command);
-        let kafka = kafka.and_then(|(replay, dump)| match command[0] {
-            "cat" | "info" => Some(replay),
-            "records" | "list" => Some(dump),
-            _ => None,
-        });
-        let times = |theirs: Option<f64>| theirs.map_or_else(String::new, |theirs| format!("{:.1}", theirs / ours));
-        let other = other.map(|other| run(other, &snapshot, command));
-        println!("{:36} {ours:8.2} {:8.1} {:>8} {:>8}", command.join(" "), ours / read, times(kafka), times(other));
-        if command.contains(&"-o") {
-            let ours = median_of(|| run_to(Stdio::null(), OURS, &snapshot, command));
-            let times = to_null.map_or_else(String::new, |theirs| format!("{:.1}", theirs / ours));
-            println!("{:36} {ours:8.2} {:8.1} {times:>8}", "  > /dev/null", ours / read);
+    // All take turns, because the speed of a shared machine drifts.
+    let round = || {
+        let kafka = with_kafka.then(|| (kafka_replay(&snapshot), run(KAFKA, &snapshot, &["dump", "PATH"])));
+        if let Some((replay, dump)) = kafka {
+            println!("Kafka: replay {replay:.2} s, kafka-dump-log {dump:.2} s");
         }
+        let read = median(OURS, &snapshot, READ);
+        let row = |command: &&[&str]| {
+            let ours = run(OURS, &snapshot, command);
+            let kafka = kafka.and_then(|(replay, dump)| match command[0] {
+                "cat" | "info" => Some(replay),
+                "records" | "list" => Some(dump),
+                _ => None,
+            });
+            let other = other.map(|other| run(other, &snapshot, command));
+            [ours, ours / read, kafka.unwrap_or(f64::NAN) / ours, other.unwrap_or(f64::NAN) / ours]
+        };
+        COMMANDS.iter().map(row).collect::<Vec<_>>()
+    };
+    let rounds = [(); 5].map(|()| round());
+    println!("{:36} {:>8} {:>8} {:>8} {:>8}", "", "seconds", "reads", "x Kafka", "x other");
+    for (n, command) in COMMANDS.iter().enumerate() {
+        let cells = [0, 1, 2, 3].map(|column| middle(rounds.each_ref().map(|round| round[n][column])));
+        let cells = cells.map(|cell| if cell.is_nan() { " ".repeat(8) } else { format!("{cell:8.2}") });
+        println!("{:36} {}", command.join(" "), cells.join(" "));
     }
 
     let (directory, state) = (snapshot.parent().unwrap(), Log::open(&snapshot, &Options::default()).unwrap());
@@ -120,23 +122,19 @@ fn kafka_replay(snapshot: &Path) -> f64 {
 }
 
 fn median(program: &str, path: &Path, command: &[&str]) -> f64 {
-    median_of(|| run(program, path, command))
+    middle([(); 5].map(|()| run(program, path, command)))
 }
 
-fn median_of(run: impl Fn() -> f64) -> f64 {
-    let mut times = [(); 5].map(|()| run());
+fn middle(mut times: [f64; 5]) -> f64 {
     times.sort_by(f64::total_cmp);
     times[2]
 }
 
 /// Seconds on the clock.
 fn run(program: &str, path: &Path, command: &[&str]) -> f64 {
-    run_to(Stdio::piped(), program, path, command)
-}
-
-fn run_to(out: Stdio, program: &str, path: &Path, command: &[&str]) -> f64 {
     let (mut buffer, began) = (vec![0; 1 << 17], Instant::now());
-    let mut child = with_path(Command::new(program), path, command).stdout(out).stderr(Stdio::null()).spawn().unwrap();
+    let mut child =
+        with_path(Command::new(program), path, command).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     while child.stdout.as_mut().is_some_and(|pipe| pipe.read(&mut buffer).unwrap() > 0) {}
     assert!(matches!(child.wait().unwrap().code(), Some(0 | 1)), "{program} {command:?} failed");
     began.elapsed().as_secs_f64()
