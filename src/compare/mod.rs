@@ -608,15 +608,20 @@ fn at_stake(keep: usize, histories: &[History], copies: &[Copy<'_>]) -> Option<A
     let nodes = |wanted: &dyn Fn(&Copy<'_>, Offset) -> bool| -> BTreeSet<NodeId> {
         all.iter().filter(|(copy, end)| wanted(copy, *end)).filter_map(|(copy, _)| votes.voter(copy)).collect()
     };
-    let holders = nodes(&|_, end| end >= best.kept);
-    let without: Vec<NodeId> = nodes(&|_, end| end < best.kept).difference(&holders).copied().collect();
-    if holders.is_empty() || without.len() <= votes.voters.len().div_euclid(2) {
+    // A node without a vote may be further, but cannot be elected.
+    let voting = all.iter().filter(|(copy, _)| votes.voter(copy).is_some());
+    let furthest = voting.map(|(_, end)| *end).max()?.min(best.kept);
+    let holders = nodes(&|_, end| end >= furthest);
+    let without: Vec<NodeId> = nodes(&|_, end| end < furthest).difference(&holders).copied().collect();
+    if without.len() <= votes.voters.len().div_euclid(2) {
         return None;
     }
     let empty: Vec<NodeId> = nodes(&|copy, _| copy.end == Offset(0)).difference(&holders).copied().collect();
     let end_of = |id| all.iter().filter(|(copy, _)| votes.voter(copy) == Some(id)).map(|(_, end)| *end).max();
     let mut lagging = without.clone();
-    lagging.sort_by_cached_key(|id| (empty.contains(id), std::cmp::Reverse(end_of(*id))));
+    // Checked with Kafka 4.4.0: the last leader stops if it comes back empty before the others have a new one.
+    let leader = best.state.image().quorum().leaders().last().map(|last| last.leader);
+    lagging.sort_by_cached_key(|id| (std::cmp::Reverse(end_of(*id)), empty.contains(id) && Some(*id) == leader));
     // At worst the majority with the shortest logs elects the longest of them.
     let half = votes.voters.len().div_euclid(2);
     let from = end_of(*lagging.iter().nth_back(half)?)?;
@@ -628,10 +633,11 @@ fn at_stake(keep: usize, histories: &[History], copies: &[Copy<'_>]) -> Option<A
     let matters = |record: &crate::log::Record<'_>| {
         !(is_stop && DecodedRecord::of(best.log, record).record().is_some_and(|record| Shutdown::writes(record)))
     };
-    let is_lost = !empty.is_empty() || changes(best.log, from).any(|record| matters(&record));
+    let is_lost =
+        !empty.is_empty() || changes(best.log, from).any(|record| record.offset() < furthest && matters(&record));
     is_lost.then(|| AtStake {
         from,
-        to: best.kept.plus(-1),
+        to: furthest.plus(-1),
         holders: holders.into_iter().collect(),
         without,
         empty,

@@ -367,6 +367,21 @@ fn of_five_voters_any_three_can_elect() {
     assert_eq!(with(long(3)), None);
 }
 
+/// Both were tried with Kafka 4.4.0: nodes 1 and 3 elect nobody in the first, and nodes 1 and 2 lose a record in the second.
+#[test]
+fn the_first_to_start_can_elect_and_have_the_records() {
+    let voters = [1, 2, 3];
+    let short = |id| Node::new(id).leader(1, 1, &voters, &voters);
+    let long = |id| short(id).level(1, 21);
+    let first = |nodes: Vec<Node>| {
+        let states: Vec<_> = nodes.into_iter().map(Node::state).collect();
+        only(&compare(&states)).at_stake.as_ref().map(|found| found.first.iter().map(|id| id.0).collect::<Vec<_>>())
+    };
+    assert_eq!(first(vec![Node::new(1), Node::new(2), long(3)]), Some(vec![2, 3]));
+    assert_eq!(first(vec![short(1), short(2), long(3), long(4).noops(1, 1)]), Some(vec![1, 3]));
+    assert_eq!(first(vec![short(1), long(2), long(3), long(4).noops(1, 1)]), None);
+}
+
 /// Which of two copies is to be kept.
 fn kept(copies: [State; 2]) -> usize {
     only(&compare(&copies)).best.copy

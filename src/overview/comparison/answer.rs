@@ -213,9 +213,11 @@ impl<'a> Names<'a> {
             .or_else(|| self.cloned())
             .or_else(|| self.voter_lists());
         let found = found.or_else(|| self.only_in_damaged()).or_else(|| self.no_majority(count));
-        let found = found.or_else(|| self.cluster.at_stake.as_ref().map(|records| self.first(records)));
+        let restore = || self.voters_behind().or_else(|| self.empty_voter());
+        let order = |records| restore().unwrap_or_else(|| self.first(records));
+        let found = found.or_else(|| self.cluster.at_stake.as_ref().map(order));
         let found = found.or_else(|| self.cluster.unseen.as_ref().map(|unseen| self.unseen(unseen)));
-        let found = found.or_else(|| self.voters_behind()).or_else(|| self.empty_voter());
+        let found = found.or_else(restore);
         let found = found.or_else(|| self.differing()).or_else(|| self.stuck(count)).or_else(|| self.damaged(count));
         let found = found.or_else(|| self.without_vote(count)).or_else(|| self.without_identity());
         found.unwrap_or_else(|| match is_partial {
@@ -236,7 +238,8 @@ impl<'a> Names<'a> {
             None,
             match removed.as_slice() {
                 [] if !absent.is_empty() => format!(
-                    "The {count} copies agree and can elect a leader. The log of voter {} is not here.",
+                    "The {count} copies agree and can elect a leader. There is no copy of {} {}.",
+                    if absent.len() == 1 { "voter" } else { "voters" },
                     listed(&absent)
                 ),
                 [] => format!("The {count} copies agree. Start the nodes; nothing needs to be copied or wiped."),

@@ -148,7 +148,7 @@ impl Names<'_> {
             words.push_str(&format!(", {} behind", counted(member.offsets_behind, "offset", "offsets")));
         } else if let Some(changes) = member.only_here {
             words.push_str(&match changes {
-                0 => ": no data that the others lack".to_owned(),
+                0 => ": no data that is only here".to_owned(),
                 more => format!(": {} that no other copy has", counted(Thousands(more), "change", "changes")),
             });
         }
