@@ -1,6 +1,7 @@
 //! A bar on stderr while a terminal waits.
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use std::cell::{Cell, RefCell};
 use std::time::{Duration, Instant};
 
 /// How long a terminal waits before the bar shows.
@@ -20,6 +21,11 @@ impl Progress {
 
     /// Reports progress in bytes.
     pub(crate) fn at(&mut self, done: u64, of: u64) {
+        #[cfg(feature = "tui")]
+        if crossterm::terminal::is_raw_mode_enabled().unwrap_or(false) {
+            // The command runs inside the browser, which owns the screen.
+            return;
+        }
         if self.bar.is_none() && self.began.elapsed() >= PATIENCE {
             let bar = ProgressBar::with_draw_target(Some(of), ProgressDrawTarget::stderr_with_hz(10));
             let style = "{msg} {bar:30} {bytes} of {total_bytes}, {eta} left";
@@ -38,5 +44,31 @@ impl Progress {
         if let Some(bar) = self.bar.take() {
             bar.finish_and_clear();
         }
+    }
+}
+
+/// A bar that starts again for each pass over a log.
+pub(crate) struct Passes {
+    bar: RefCell<Progress>,
+    /// Bytes done, and all bytes.
+    bytes: Cell<(usize, usize)>,
+}
+
+impl Passes {
+    pub(crate) fn new(words: &'static str) -> Self {
+        Self { bar: Progress::new(words).into(), bytes: Cell::default() }
+    }
+}
+
+impl crate::image::Progress for Passes {
+    fn expect(&self, all: usize) {
+        self.bytes.set((0, all));
+    }
+
+    fn go_on(&self, more: usize) -> bool {
+        self.bytes.update(|(done, all)| (done.saturating_add(more), all));
+        let (done, all) = self.bytes.get();
+        self.bar.borrow_mut().at(done as u64, all as u64);
+        true
     }
 }

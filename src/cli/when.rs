@@ -2,6 +2,7 @@
 
 use super::common::Common;
 use super::outcome::{Failure, usage};
+use super::progress::Passes;
 use crate::ids::Offset;
 use crate::log::Moment;
 use crate::overview;
@@ -54,7 +55,7 @@ impl When {
             }
             Self::LastHealthy => {
                 let log = common.as_of(None).open(path)?;
-                let found = overview::last_healthy(&log, &());
+                let found = overview::last_healthy(&log, &Passes::new("looking for last-healthy"));
                 found.map(Moment::Offset).ok_or_else(|| usage("something was wrong at every offset of this log"))
             }
         }

@@ -55,6 +55,7 @@ pub(crate) fn last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset>
     let snapshot = whole.checkpoint().map(|_| (from, from.plus(-1)));
     let (begins, moments): (Vec<Offset>, Vec<Offset>) =
         snapshot.into_iter().chain(applied.filter(|(_, last)| *last >= from)).unzip();
+    drop(whole);
     let at_end = judge(log, None, progress)?;
     let health = Health::before(&at_end);
     if health.holds(&at_end) {
@@ -66,6 +67,7 @@ pub(crate) fn last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset>
     if let Some((shutdown, _)) = &at_end.shutdown {
         bad = moments.partition_point(|moment| *moment < shutdown.begin).min(bad);
     }
+    drop(at_end);
     let steps = std::iter::successors(Some(1usize), |step| step.checked_mul(2)).take_while(|step| *step < bad);
     let steps = steps.chain([bad]).map(|step| bad.saturating_sub(step));
     // A cluster is not healthy either while it is being set up.

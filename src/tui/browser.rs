@@ -486,7 +486,8 @@ impl Browser {
             // A large state is shown first and audited after that.
             if !judged.is_audited && !self.time.is_shown {
                 self.judge(true);
-            } else if judged.has_problems() {
+            } else if judged.has_problems() && crate::audit::Effort::First.takes(&log) {
+                // The search is dozens of audits, too much for a hint about a large state.
                 self.looking_back = Some(self.world.work.start(move |watch| judged.looking_back(&log, watch)));
             }
         }
