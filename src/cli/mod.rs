@@ -172,6 +172,9 @@ pub fn main() -> ExitCode {
     signal::explain_sudden_ends();
     let (stdout, mut stderr) = (std::io::stdout(), std::io::stderr());
     let terminal = stdout.is_terminal();
+    // A pipe that holds whole pieces of an answer saves up to a third of the time. Anything else refuses.
+    #[cfg(target_os = "linux")]
+    let _ = rustix::pipe::fcntl_setpipe_size(&stdout, 2 * pieces::LONG);
     // Neither stream is locked: the browser's threads and the panic hook write to them too.
     let mut out = BufWriter::with_capacity(1 << 16, stdout);
     let mut console = Console::new(&mut out, &mut stderr, terminal);

@@ -28,7 +28,7 @@ impl Progress {
         }
         if self.bar.is_none() && self.began.elapsed() >= PATIENCE {
             let bar = ProgressBar::with_draw_target(Some(of), ProgressDrawTarget::stderr_with_hz(10));
-            let style = "{msg} {bar:30} {bytes} of {total_bytes}, {eta} left";
+            let style = "{msg} {wide_bar} {bytes} of {total_bytes}, {eta} left";
             bar.set_style(ProgressStyle::with_template(style).unwrap_or_else(|_| ProgressStyle::default_bar()));
             bar.set_message(self.words);
             self.bar = Some(bar);
