@@ -4,9 +4,7 @@ use super::{arg, json_of, kraftlens, segment, segment_of, shows};
 use crate::support::{has_facts, project, samples};
 use kraftlens::record::record;
 use std::fs;
-use std::io::{BufRead as _, BufReader};
 use std::path::Path;
-use std::process::Stdio;
 
 fn topic(name: &str) -> Vec<u8> {
     // Names of one length would share the id.
@@ -169,17 +167,10 @@ fn the_furthest_copy_is_told_with_control_records() {
 fn a_reader_that_goes_away_is_no_error() {
     let sample = samples().join("kafka-4.3.1-dynamic/controller-3001/__cluster_metadata-0");
     for command in ["find", "tree"] {
-        let mut child = super::command()
-            .args([command, arg(&sample), "/", "--format", "jsonl"])
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let mut first = String::new();
-        let mut out = BufReader::with_capacity(16, child.stdout.take().unwrap());
-        out.read_line(&mut first).unwrap();
-        drop(out);
-        let ended = child.wait_with_output().unwrap();
+        // It goes first, or the whole answer might fit in the pipe.
+        let (_, pipe) = std::io::pipe().unwrap();
+        let ended =
+            super::command().args([command, arg(&sample), "/", "--format", "jsonl"]).stdout(pipe).output().unwrap();
         assert_eq!(ended.status.code(), Some(0), "{command}");
         assert_eq!(String::from_utf8_lossy(&ended.stderr), "", "{command}");
     }
