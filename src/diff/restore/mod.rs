@@ -145,9 +145,11 @@ fn without_nul(step: &mut Step) {
             Arg::Word(word) => Some(word.as_str()),
             _ => None,
         });
-        let line = [command.tool].into_iter().chain(words).collect::<Vec<_>>().join(" ");
-        if line.contains('\0') {
-            *step = Step::Note(escape(&line).into_owned(), "a command argument cannot contain NUL".to_owned());
+        if words.clone().any(|word| word.contains('\0')) {
+            // Someone may paste it all the same. The NUL stays escaped, or bash would cut the name short.
+            let quoted: Vec<_> = words.map(|word| crate::text::shell_word(&escape(word)).into_owned()).collect();
+            let line = format!("{} {}", command.tool, quoted.join(" "));
+            *step = Step::Note(line, "a command argument cannot contain NUL".to_owned());
         }
     }
 }

@@ -408,7 +408,7 @@ fn what_no_tool_can_be_told_is_a_comment() {
         let line = script.lines().find(|l| l.starts_with(&format!("# {path}: ")));
         assert!(line.is_some_and(|line| line.contains(words)), "{path}\n{script}");
     }
-    assert!(script.contains("n\\x00l") && script.contains("NUL"), "{script}");
+    assert!(script.contains("n\\x00l'") && script.contains("NUL"), "{script}");
 }
 
 #[test]
