@@ -57,6 +57,8 @@ impl Offset {
 /// A big-endian 16-byte id, like `org.apache.kafka.common.Uuid`. `Ord` compares bytes; for Kafka's order, use
 /// [`Uuid::java_cmp`].
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+// Unaligned, it is split into odd pieces whenever it passes through a `Result`.
+#[repr(align(8))]
 pub struct Uuid(pub [u8; 16]);
 
 // Hash as one integer: an array also hashes its length, which takes twice as long.

@@ -2,7 +2,7 @@
 
 use super::by_id::ById;
 use crate::ids::Uuid;
-use crate::image::{Directories, Image, METADATA_VERSION, PartitionView, Standing};
+use crate::image::{Image, METADATA_VERSION, PartitionView, Standing};
 use std::collections::{BTreeSet, HashMap};
 
 /// The status of a replica's log directory, according to the metadata.
@@ -63,6 +63,8 @@ impl Brokers {
             let level = level.map_or(0, |f| f.max_supported_version);
             *all.by_id.entry(broker.id) = Member { standing, directories, level, shares_address: false };
         }
+        // Lookups are faster in a table that is mostly empty.
+        all.owners.reserve(all.owners.len());
         for id in sharing {
             all.by_id.entry(id).shares_address = true;
         }
@@ -103,12 +105,11 @@ impl Brokers {
     /// Each replica of a partition, with the status of its directory.
     #[inline(always)]
     pub(super) fn directories(&self, view: &PartitionView<'_>) -> impl Iterator<Item = (i32, Directory)> {
-        let named = match view.directories {
-            Directories::Named(named) => named,
-            Directories::Migrating(_) => Default::default(),
-        };
-        let mut named = named.iter();
-        view.replicas.iter().map(move |broker| (broker, self.directory(broker, named.next().unwrap_or(Uuid::ZERO))))
+        let replicas = view.replicas.iter().zip(view.directories.iter());
+        replicas.map(
+            #[inline(always)]
+            |(broker, id)| (broker, self.directory(broker, id)),
+        )
     }
 
     #[inline(always)]

@@ -1,12 +1,11 @@
 //! The single pass over all partitions, which runs the partition rules and counts replicas per broker.
 
 use super::by_id::ById;
-use super::{Check, Context, Directory, Part, Rule, Standing, Violations};
+use super::{Check, Context, Directory, RULES, Rule, Standing, Violations};
 use crate::analysis::{Among, Candidates, ConfigSource};
 use crate::image::{Partition, PartitionView, Topic};
 use crate::kafka::levels;
 use crate::model::Id;
-use crate::source::RecordRef;
 use crate::text::Thousands;
 use rayon::prelude::*;
 use std::cell::OnceCell;
@@ -53,16 +52,17 @@ impl<'a> Case<'a> {
         partition: &'a Partition,
         of_topic: Option<i32>,
     ) -> Self {
-        let view = context.image().partition(partition);
-        Self {
+        let mut case = Self {
             context,
             topic,
             partition,
-            directories: context.brokers.directories(&view).fold(0, |all, (_, directory)| all | 1 << directory as u8),
-            view,
             min_isr: context.min_isr.resolve(of_topic, partition.leader().0),
+            view: context.image().records().partition(partition),
+            directories: 0,
             lacks: OnceCell::new(),
-        }
+        };
+        case.directories = context.brokers.directories(&case.view).fold(0, |all, (_, its)| all | 1 << its as u8);
+        case
     }
 
     /// Why replicas or the leader are missing.
@@ -280,7 +280,7 @@ pub(super) struct Passed<'a> {
 /// Checks all partitions in parallel chunks of topics. Results are ordered by topic name.
 pub(super) fn pass<'a>(context: &Context<'a>, wanted: &[&'static Rule]) -> Passed<'a> {
     /// Chunks per thread. Each chunk lists its own first violations of every rule.
-    const PARTS: usize = 4;
+    const PARTS: usize = 8;
     let image = context.image();
     let topics: Vec<&'a Arc<Topic>> = image.topics().by_order().collect();
     let parts = rayon::current_num_threads().saturating_mul(PARTS);
@@ -294,46 +294,39 @@ pub(super) fn pass<'a>(context: &Context<'a>, wanted: &[&'static Rule]) -> Passe
 }
 
 fn pass_some<'a>(context: &Context<'a>, wanted: &[&'static Rule], topics: &[&'a Arc<Topic>]) -> Passed<'a> {
-    let mut asked: Vec<_> = wanted
-        .iter()
-        .filter_map(|rule| match rule.check {
-            Check::Partitions { breaks, tell, parts } => Some(Asked { breaks, tell, parts, hits: context.hits(rule) }),
-            _ => None,
-        })
-        .collect();
+    let mut hits =
+        OF_PARTITIONS.map(|(rule, _)| wanted.iter().any(|w| w.code == rule.code).then(|| context.hits(rule)));
     let mut placed = Placed::default();
     let (mut down, mut address) = (Shortage::default(), Shortage::default());
-    let (mut offline, mut cases) = (Vec::new(), Vec::new());
+    let mut offline = Vec::new();
     let prefetch = |some: &&[&Arc<Topic>]| context.image().records().prefetch_partitions(some.iter().map(|t| &***t));
     for &topic in topics.chunks(16).inspect(prefetch).flatten() {
         let of_topic = context.min_isr.of_topic(topic);
-        for partitions in topic.partitions().chunks(64) {
-            cases.clear();
-            cases.extend(partitions.iter().map(|partition| Case::of(context, topic, partition, of_topic)));
-            // Rule by rule, so that the processor can predict the calls.
-            for rule in &mut asked {
-                cases.iter().for_each(|case| rule.ask(case));
+        for partition in topic.partitions() {
+            let case = &Case::of(context, topic, partition, of_topic);
+            for ((rule, breaks), hits) in OF_PARTITIONS.iter().zip(&mut hits) {
+                if breaks(case) {
+                    report(rule, case, hits);
+                }
             }
-            for (partition, case) in partitions.iter().zip(&cases) {
-                placed.count(topic, &case.view);
-                let is_awaited =
-                    partition.is_offline() && !case.candidates().awaited.is_empty() && case.eligible().is_none();
-                match case.lacks() {
-                    Lacks::Down => down.add(case),
-                    Lacks::Address => address.add(case),
-                    Lacks::Other if partition.is_offline() => {
-                        offline.push((topic, partition));
-                        down.offline = down.offline.saturating_add(u64::from(is_awaited));
-                    }
-                    Lacks::Nothing | Lacks::CatchingUp | Lacks::Other => {}
+            placed.count(topic, &case.view);
+            let is_awaited =
+                partition.is_offline() && !case.candidates().awaited.is_empty() && case.eligible().is_none();
+            match case.lacks() {
+                Lacks::Down => down.add(case),
+                Lacks::Address => address.add(case),
+                Lacks::Other if partition.is_offline() => {
+                    offline.push((topic, partition));
+                    down.offline = down.offline.saturating_add(u64::from(is_awaited));
                 }
-                if case.lacks() == Lacks::Down || is_awaited {
-                    placed.wait(topic, case);
-                }
+                Lacks::Nothing | Lacks::CatchingUp | Lacks::Other => {}
+            }
+            if case.lacks() == Lacks::Down || is_awaited {
+                placed.wait(topic, case);
             }
         }
     }
-    let hits = asked.into_iter().map(|rule| rule.hits).collect();
+    let hits = hits.into_iter().flatten().collect();
     Passed { placements: placed.0.into_iter().collect(), down, address, offline, hits }
 }
 
@@ -353,30 +346,37 @@ impl Passed<'_> {
     }
 }
 
-/// A partition rule and its violations so far.
-struct Asked<'a> {
-    breaks: fn(&Case<'_>) -> bool,
-    tell: fn(&Case<'_>) -> (RecordRef, String),
-    parts: &'static [Part],
-    hits: Violations<'a>,
+type Breaks = fn(&Case<'_>) -> bool;
+
+/// The partition rules. Since this is a constant, their tests are compiled into the pass instead of being called.
+const OF_PARTITIONS: [(&Rule, Breaks); partition_rules::<0>().1] = partition_rules().0;
+
+/// The first `N` partition rules, and how many there are.
+#[allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "evaluated by the compiler")]
+const fn partition_rules<const N: usize>() -> ([(&'static Rule, Breaks); N], usize) {
+    let (mut found, mut count, mut rest) = ([(RULES[0], (|_| false) as Breaks); N], 0, RULES);
+    while let [rule, others @ ..] = rest {
+        if let Check::Partitions { breaks, .. } = rule.check {
+            if count < N {
+                found[count] = (rule, breaks);
+            }
+            count += 1;
+        }
+        rest = others;
+    }
+    (found, count)
 }
 
-impl Asked<'_> {
-    fn ask(&mut self, case: &Case<'_>) {
-        if !(self.breaks)(case) {
-            return;
-        }
-        let is_new = self.hits.add_if_room(|| {
-            let (record, what) = (self.tell)(case);
-            (Id::Partition(case.topic.id(), case.partition.id()), Some(record), what)
-        });
-        if is_new {
-            for &(what, holds) in self.parts {
-                if holds(case) {
-                    self.hits.count_part(what);
-                }
-            }
-        }
+/// Adds a violation, if the rule is wanted.
+#[inline(never)]
+fn report(rule: &Rule, case: &Case<'_>, hits: &mut Option<Violations<'_>>) {
+    let (Check::Partitions { tell, parts, .. }, Some(hits)) = (rule.check, hits) else { return };
+    let is_new = hits.add_if_room(|| {
+        let (record, what) = tell(case);
+        (Id::Partition(case.topic.id(), case.partition.id()), Some(record), what)
+    });
+    for (what, _) in parts.iter().filter(|(_, holds)| is_new && holds(case)) {
+        hits.count_part(what);
     }
 }
 

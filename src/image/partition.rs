@@ -408,9 +408,9 @@ impl<'a> Directories<'a> {
     pub fn iter(self) -> impl Iterator<Item = Uuid> + 'a {
         let (count, named) = match self {
             Self::Migrating(count) => (count, Array::EMPTY),
-            Self::Named(named) => (0, named),
+            Self::Named(named) => (named.len(), named),
         };
-        std::iter::repeat_n(Uuid::ZERO, count).chain(named.iter())
+        (0..count).map(move |n| named.get(n).unwrap_or(Uuid::ZERO))
     }
 }
 
@@ -448,6 +448,7 @@ impl<'a> PartitionView<'a> {
         }
     }
 
+    #[inline(always)]
     pub(super) fn read(partition: &'a Partition, records: Records<'a>) -> Self {
         // In most partitions only the ISR ever changes, so one record has all the other lists.
         if let SetBy::Few { created, isr, .. } = partition.set_by
@@ -464,6 +465,10 @@ impl<'a> PartitionView<'a> {
                 directories: directories(Some(record.directories.value()), record.replicas.len()),
             };
         }
+        Self::read_each(partition, records)
+    }
+
+    fn read_each(partition: &'a Partition, records: Records<'a>) -> Self {
         let list = |list| lists::read(partition, list, records);
         let replicas = list(BrokerList::Replicas);
         Self {

@@ -107,6 +107,7 @@ impl<'a> Records<'a> {
     }
 
     /// A partition with its lists.
+    #[inline(always)]
     pub fn partition(self, partition: &'a Partition) -> PartitionView<'a> {
         PartitionView::read(partition, self)
     }

@@ -474,7 +474,7 @@ impl Log {
 
     /// Rereads a record's value without looking up its batch, for use on millions of records. Returns `None` if it is
     /// unreadable.
-    #[inline]
+    #[inline(always)]
     pub fn value(&self, r: RecordRef) -> Option<&[u8]> {
         let at = usize::try_from(r.position().0).ok()?;
         let bytes = self.source.bytes(r.buffer());

@@ -5,6 +5,7 @@ use std::cmp::Ordering;
 /// The order of `java.lang.String.compareTo`, by UTF-16 code units, in which Kafka's shell lists
 /// names. It differs from the order of code points only between the characters from U+E000 to U+FFFF
 /// and those above, which Java writes as surrogates below them.
+#[inline]
 pub fn java_cmp(a: &str, b: &str) -> Ordering {
     // Names often share a prefix, so skip it eight bytes at a time.
     let [(eights, _), (others, _)] = [a, b].map(|text| text.as_bytes().as_chunks::<8>());

@@ -12,7 +12,7 @@ pub(super) const RULE: Rule = Rule {
              kafka-reassign-partitions.sh sets the replicas again.",
     kafka: "ReplicationControlManager, Replicas.validate, Replicas.validateIsr",
     check: Check::Partitions {
-        breaks: |case| faults(case).iter().any(|(is_broken, _)| *is_broken),
+        breaks: |case| !is_usual(case) && faults(case).iter().any(|(is_broken, _)| *is_broken),
         tell: |case| {
             let faults: Vec<&str> =
                 faults(case).into_iter().filter_map(|(is_broken, what)| is_broken.then_some(what)).collect();
@@ -21,6 +21,16 @@ pub(super) const RULE: Rule = Rule {
         parts: &[],
     },
 };
+
+/// Whether all replicas are valid and in sync, the first one leads, and nothing else is going on.
+#[inline(always)]
+fn is_usual(Case { partition, view, .. }: &Case<'_>) -> bool {
+    (partition.has_preferred_leader() && !partition.is_offline())
+        && !(partition.is_reassigning() || partition.has_elr())
+        && view.isr.len() == view.replicas.len()
+        && view.isr.iter().zip(view.replicas).all(|(in_sync, id)| in_sync == id && id >= 0)
+        && !repeats(view.replicas)
+}
 
 /// Checks the replica lists. Returns each possible fault with whether it is present.
 #[inline(always)]

@@ -141,3 +141,23 @@ fn directories() -> Vec<Example> {
         Example { rule: "migrating-directory", breaks: old(), tells: &["old-0: 1"], near: at_3_6 },
     ]
 }
+
+/// Each differs in one thing from the usual partition, which is not examined any further.
+#[test]
+fn a_partition_can_be_broken_with_all_replicas_in_sync() {
+    let on = |replicas: &[i32]| partition(T, 7, replicas);
+    let found = |record| super::told("broken-partition", &[record]).len();
+    assert_eq!([found(on(&[1, 2])), found(on(&[1, 65]))], [0, 0]);
+    let broken = [
+        on(&[1, 1]),
+        on(&[1, -5]),
+        on(&[1, 2]).set("Leader", 3),
+        on(&[1, 2]).set("Isr", vec![1, 3]),
+        on(&[1, 2]).set("Isr", vec![1, 2, 3]),
+        on(&[1, 2]).set("AddingReplicas", vec![3]),
+        on(&[1, 2]).set("RemovingReplicas", vec![3]),
+        on(&[1, 2]).set("EligibleLeaderReplicas", vec![2]),
+        record("PartitionRecord", 0).set("PartitionId", 7).set("TopicId", T).set("Leader", -1),
+    ];
+    assert_eq!(broken.map(found), [1; 9]);
+}
