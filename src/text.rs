@@ -26,7 +26,7 @@ pub use amount::{ByteSize, Span, Thousands, counted, in_unit, listed};
 pub use append::{Append, small_number};
 pub use double::JavaDouble;
 pub use encoded::{Base64, Hex};
-pub use escape::{Escaped, escape};
+pub use escape::{Escaped, escape, is_plain};
 pub use glob::Pattern;
 pub(crate) use named::named;
 pub use near::distance;

@@ -289,6 +289,7 @@ fn print(
     let write = |page: &mut Page<'_>| {
         let mut cursor = table.cursor();
         let (mut topic, mut origin) = (None, None);
+        let mut written = vec![Default::default(); runs.len()];
         while let Some(row) = page.next(&rows) {
             let Some(object) = cursor.at(*row) else { continue };
             let same_topic = topic.is_some() && topic == object.id().topic();
@@ -300,20 +301,22 @@ fn print(
             if let Some(topic) = object.topic().filter(|_| !same_topic && asked.sort.is_empty()) {
                 object.records().prefetch_partitions([topic]);
             }
-            for &run in &runs {
+            for (&run, written) in runs.iter().zip(&mut written) {
                 if run
                     .first()
                     .is_some_and(|field| (field.of_topic && same_topic) || (field.of_snapshot && same_snapshot))
                 {
-                    page.again(run.len());
+                    page.again(written);
                     continue;
                 }
+                written.start = page.mark();
                 for field in run {
                     page.cell(
                         #[inline(always)]
                         |to| field.write(object, Some(table.derived()), to),
                     );
                 }
+                written.end = page.mark();
             }
         }
     };

@@ -40,11 +40,19 @@ pub(crate) struct Sheet<'s> {
 pub(crate) struct Page<'s> {
     sheet: &'s Sheet<'s>,
     text: String,
-    /// The end position of each cell in `text`.
+    /// For a text table, the end position of each cell in `text`.
     ends: Vec<usize>,
     column: usize,
     /// The rows that are not written yet.
     rows: Range<usize>,
+}
+
+/// A place between two cells of a page.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Mark {
+    text: usize,
+    ends: usize,
+    column: usize,
 }
 
 #[allow(clippy::arithmetic_side_effects, reason = "positions in a buffer of our own")]
@@ -76,6 +84,7 @@ impl Page<'_> {
             self.text.push(if is_last { '\n' } else { ',' });
         } else if format == ListFormat::Text {
             write(&mut Line::new(&mut self.text, Form::Cell, reveal));
+            self.ends.push(self.text.len());
         } else {
             self.text.add(if is_first { "{\"" } else { ",\"" }).add(name).add("\":");
             write(&mut Line::new(&mut self.text, Form::Json, reveal));
@@ -83,21 +92,22 @@ impl Page<'_> {
                 self.text.push_str(if format == ListFormat::Json { "},\n" } else { "}\n" });
             }
         }
-        self.ends.push(self.text.len());
         self.column = if is_last { 0 } else { self.column + 1 };
     }
 
-    /// Repeats the next `count` cells from the previous row.
-    pub(crate) fn again(&mut self, count: usize) {
-        let above = self.ends.len().saturating_sub(self.sheet.columns.len());
-        let from = above.checked_sub(1).and_then(|cell| self.ends.get(cell)).copied().unwrap_or_default();
-        let mut end = from;
-        for cell in above..above + count {
-            end = self.ends.get(cell).copied().unwrap_or(end);
-            self.ends.push(self.text.len() + end - from);
+    /// Where the next cell will begin.
+    pub(crate) fn mark(&self) -> Mark {
+        Mark { text: self.text.len(), ends: self.ends.len(), column: self.column }
+    }
+
+    /// Repeats cells of an earlier row, which must begin at the current column.
+    #[inline]
+    pub(crate) fn again(&mut self, Range { start, end }: &Range<Mark>) {
+        for cell in start.ends..end.ends {
+            self.ends.extend(self.ends.get(cell).map(|end| end - start.text + self.text.len()));
         }
-        self.text.extend_from_within(from..end);
-        self.column = if self.column + count == self.sheet.columns.len() { 0 } else { self.column + count };
+        self.text.extend_from_within(start.text..end.text);
+        self.column = end.column;
     }
 
     fn cells(&self) -> Vec<&str> {
@@ -150,8 +160,7 @@ impl Sheet<'_> {
             }
         }
         let make = |range: Range<usize>| {
-            let ends = Vec::with_capacity(range.len().saturating_mul(self.columns.len()));
-            let mut page = Page { sheet: self, text: room_for(&range), ends, column: 0, rows: range };
+            let mut page = Page { sheet: self, text: room_for(&range), ends: Vec::new(), column: 0, rows: range };
             write(&mut page);
             let end = page.rows.start;
             (page, end)

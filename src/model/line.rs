@@ -3,7 +3,7 @@
 use super::value::{Sink, Value, directory_name, version_range};
 use crate::kafka::{codes, secrets};
 use crate::record::Array;
-use crate::text::{Append as _, ByteSize, JavaDouble, Thousands, escape};
+use crate::text::{Append as _, ByteSize, JavaDouble, Thousands, escape, is_plain};
 
 /// The style in which a value is formatted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,7 +68,7 @@ impl<'t> Line<'t> {
             } else {
                 self.json(text);
             }
-        } else if self.raw {
+        } else if self.raw || is_plain(text) {
             self.out.push_str(text);
         } else {
             self.out.push_str(&escape(text));

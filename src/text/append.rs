@@ -42,10 +42,10 @@ impl Append for String {
         self
     }
 
-    #[inline]
+    #[inline(always)]
     fn number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self {
         let Some((padded, digits)) = small_number(number) else {
-            return self.add(itoa::Buffer::new().format(number));
+            return add_large(self, number);
         };
         let end = self.len() + digits;
         self.add(padded).truncate(end);
@@ -67,6 +67,11 @@ impl Append for String {
             None => self.add(&Rfc3339(time).to_string()),
         }
     }
+}
+
+#[inline(never)]
+fn add_large(out: &mut String, number: impl itoa::Integer) -> &mut String {
+    out.add(itoa::Buffer::new().format(number))
 }
 
 #[test]

@@ -53,7 +53,8 @@ pub fn escape(text: &str) -> Cow<'_, str> {
 }
 
 /// Fast check for printable ASCII without a backslash, which covers nearly all names.
-fn is_plain(text: &str) -> bool {
+#[inline]
+pub fn is_plain(text: &str) -> bool {
     // No early exit, so that the loop vectorizes.
     text.bytes().fold(true, |plain, byte| plain & matches!(byte, b' '..=b'~') & (byte != b'\\'))
 }
