@@ -282,3 +282,21 @@ fn a_topic_that_is_gone_is_found_by_its_name() {
     assert_eq!(status, 0, "{err}");
     assert!(out.contains("remove topic orders"), "{out}");
 }
+
+#[test]
+fn partitions_in_one_batch_are_named_after_their_own_topic() {
+    use crate::made::{T, U, partition, topic};
+    let numbers = [(T, -1), (T, 10), (T, 2), (U, 3), (T, 4)];
+    let mut batch = BatchWriter::new(Offset(0), Epoch(1), Timestamp(1));
+    for record in [topic("a-1", T), topic("\"b-", U)].into_iter().chain(numbers.map(|(id, n)| partition(id, n, &[1]))) {
+        batch = batch.record(None, Some(&record.to_bytes().unwrap()));
+    }
+    let mut bytes = Vec::new();
+    batch.write(&mut bytes);
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join(segment_name(Offset(0))), bytes).unwrap();
+    let (out, ..) = records(folder.path(), &[".", "-o", "jsonl"]);
+    let lines = out.lines().map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
+    let named: Vec<_> = lines.filter(|line| line["apiKey"] == 3).map(|line| line["object"].clone()).collect();
+    assert_eq!(named, ["a-1--1", "a-1-10", "a-1-2", "\"b--3", "a-1-4"].map(|name| format!("partition:{name}")));
+}

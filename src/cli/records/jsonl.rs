@@ -2,14 +2,14 @@
 
 use super::raw;
 use super::walk::Form;
-use crate::ids::Timestamp;
+use crate::ids::{Timestamp, Uuid};
 use crate::image::DecodedRecord;
 use crate::log::{Batch, Diverged, LogFile, RecordFault};
 use crate::model::{Fields, problem_fields};
 use crate::problem::Problem;
 use crate::record::dynamic::{self, Struct, Value};
 use crate::record::json::{Hide, Json, add_string};
-use crate::record::{ControlReading, ControlRecord, Frame, Plan, Reading, Text, Unread};
+use crate::record::{ControlReading, ControlRecord, Frame, MetadataRecord, Plan, Reading, Text, Unread};
 use crate::record_text::secrecy::{self, REDACTED, hides};
 use crate::record_text::{Content, Step, tags};
 use crate::schema::{self, Schemas};
@@ -34,6 +34,8 @@ impl JsonLines {
 pub(super) struct Repeats {
     /// The keys from `epoch` to `version`, cached by timestamp, apiKey and version.
     head: Memo<(Timestamp, i16, i16)>,
+    /// The key `object` of a partition up to its number, cached by topic id.
+    topic: Memo<Uuid>,
     /// The absent fields, cached by apiKey, version and tags.
     absent: Memo<(i16, i16, u32)>,
 }
@@ -192,9 +194,17 @@ impl Line<'_, '_, '_> {
         out.add(",\"offset\":").number(offset.0).add(",\"offsetInFile\":").number(record.offset().0);
         let alike = frame.filter(|_| !is_control).map(|frame| (record.timestamp(), frame.api_key, frame.version));
         out.push_str(repeats.head.text(alike, |out| self.head(frame, out)));
-        let object = self.step.about().query();
-        if !hidden && !object.is_empty() {
-            add_string(out.add(",\"object\":"), &object);
+        match content.record() {
+            _ if hidden => {}
+            // A snapshot has the partitions of a topic in a row, and their names differ only in the last digits.
+            Some(MetadataRecord::Partition(partition)) if partition.partition_id >= 0 => {
+                let topic = repeats.topic.text(Some(partition.topic_id), |out| {
+                    self.object(out);
+                    out.truncate(out.rfind('-').unwrap_or_default());
+                });
+                out.add(topic).add("-").number(partition.partition_id).push('"');
+            }
+            _ => self.object(out),
         }
         if let Some(within) = within {
             out.push_str(",\"transaction\":{\"name\":");
@@ -223,6 +233,13 @@ impl Line<'_, '_, '_> {
                 add_string(out.add(",\"fault\":"), &fault.to_string());
                 self.value(out, self.hides_control_bytes());
             }
+        }
+    }
+
+    fn object(&self, out: &mut String) {
+        let object = self.step.about().query();
+        if !object.is_empty() {
+            add_string(out.add(",\"object\":"), &object);
         }
     }
 
