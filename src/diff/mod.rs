@@ -104,18 +104,21 @@ pub fn diff<E>(
     found: &mut dyn FnMut(Difference) -> Result<(), E>,
 ) -> Result<(), E> {
     /// Pairs per round: enough to keep all cores busy without using much memory.
-    const AT_ONCE: usize = 1 << 13;
+    const AT_ONCE: usize = 1 << 10;
     let states = States { before: before.image(), after: after.image() };
     let wanted = |kind: &Kind| kind.is_compared() && selection.may_take(*kind);
     let mut pairs = states.pairs(Kind::ALL.iter().copied().filter(wanted).collect());
+    let mut compared: Vec<Option<Difference>> = Vec::new();
     loop {
         let some: Vec<Pair<'_>> = pairs.by_ref().take(AT_ONCE).collect();
-        if some.is_empty() {
+        let (is_last, ready) = (some.is_empty(), std::mem::take(&mut compared));
+        // The next round is compared while this one is reported.
+        rayon::in_place_scope(|scope| {
+            scope.spawn(|_| compared = some.into_par_iter().map(|pair| compare(pair, states, selection)).collect());
+            ready.into_iter().flatten().try_for_each(&mut *found)
+        })?;
+        if is_last {
             return Ok(());
-        }
-        let compared = some.into_par_iter().map(|pair| compare(pair, states, selection));
-        for difference in compared.collect::<Vec<_>>().into_iter().flatten() {
-            found(difference)?;
         }
     }
 }

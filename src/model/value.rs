@@ -267,6 +267,14 @@ impl Sink for Keep {
         self.add(value.clone());
     }
 
+    fn int(&mut self, number: i64) {
+        self.add(Value::Int(number));
+    }
+
+    fn ints(&mut self, numbers: Array<'_, i32>) {
+        self.add(Value::List(numbers.iter().map(|number| Value::Int(number.into())).collect()));
+    }
+
     fn text(&mut self, text: &str) {
         self.add(Value::Text(text.to_owned()));
     }

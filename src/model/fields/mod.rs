@@ -9,7 +9,8 @@ pub(super) mod security;
 pub(super) mod topics;
 
 use super::{Derived, Keep, Object, Part, Sink, Value};
-use crate::image::{BrokerList, Partition};
+use crate::ids::Uuid;
+use crate::image::{BrokerList, Directories, Partition};
 use crate::problem::Problem;
 use crate::text::named;
 use std::fmt;
@@ -92,6 +93,8 @@ enum Get {
     Counted(fn(&Partition) -> usize),
     /// A partition's broker list. Membership can usually be tested without decoding the record.
     Brokers(BrokerList),
+    /// A partition's directories.
+    Directories,
     /// Read from the object's own records.
     Read(fn(&Object<'_>, &mut dyn Sink)),
     /// Read from a problem, without the log.
@@ -163,6 +166,11 @@ impl Field {
         self
     }
 
+    pub(super) const fn directories(mut self) -> Self {
+        self.get = Get::Directories;
+        self
+    }
+
     pub(super) const fn problem(mut self, get: fn(&Problem, &mut dyn Sink)) -> Self {
         self.get = Get::Problem(get);
         self
@@ -200,6 +208,7 @@ impl Field {
             Get::Packed(get) => to.put(object.partition().and_then(get)),
             Get::Counted(get) => to.put(object.partition().map(get)),
             Get::Brokers(list) => to.put(object.view().map(|view| view.list(list))),
+            Get::Directories => to.all(directories(object).map(topics::Directory)),
             Get::Read(get) => get(object, to),
             Get::Problem(get) => match object.part() {
                 Part::Problem(problem) => get(problem, to),
@@ -233,6 +242,7 @@ impl Field {
         match self.get {
             Get::Packed(get) => one.partition().and_then(get) == other.partition().and_then(get),
             Get::Brokers(list) => one.view().map(|view| view.list(list)) == other.view().map(|view| view.list(list)),
+            Get::Directories => directories(one).eq(directories(other)),
             _ => false,
         }
     }
@@ -257,6 +267,10 @@ impl Field {
         let broker = i32::try_from(broker).ok();
         Some(broker.is_some_and(|broker| object.records().has_broker(partition, list, broker)))
     }
+}
+
+fn directories<'a>(object: &Object<'a>) -> impl Iterator<Item = Uuid> + use<'a> {
+    object.view().map_or(Directories::Migrating(0), |view| view.directories).iter()
 }
 
 impl fmt::Debug for Field {

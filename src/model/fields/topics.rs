@@ -2,7 +2,7 @@
 
 use super::{Field, Type as T};
 use crate::analysis::ConfigSource;
-use crate::image::{BrokerList, Directories, Partition, Resource, Topic};
+use crate::image::{BrokerList, Partition, Resource, Topic};
 use crate::kafka::codes::{ConfigResourceType, MirrorState};
 use crate::model::{Derived, Object, Part, Put, Sink, Value};
 use std::borrow::Cow;
@@ -79,8 +79,7 @@ pub(in crate::model) static PARTITION: &[Field] = &[
     Field::new("elr", T::Numbers, "broker ids", "eligible leader replicas").brokers(BrokerList::Elr),
     Field::new("lastKnownElr", T::Numbers, "broker ids", "last known eligible leader replicas")
         .brokers(BrokerList::LastKnownElr),
-    Field::new("directories", T::Ids, "", "log directory of each replica")
-        .read(|o, to| to.all(o.view().map_or(Directories::Migrating(0), |v| v.directories).iter().map(Directory))),
+    Field::new("directories", T::Ids, "", "log directory of each replica").directories(),
     Field::new("leaderRecoveryState", T::Text, "", "RECOVERED, or RECOVERING after an unclean election")
         .read(|o, to| to.put(o.partition().map(|p| if p.is_recovering() { "RECOVERING" } else { "RECOVERED" }))),
     Field::new("leaderEpoch", T::Number, "epoch", "increases with every election")
@@ -164,6 +163,7 @@ fn is_under(partition: &Partition, min: i32) -> bool {
     partition.is_offline() || isr(partition) < min
 }
 
+#[inline(always)]
 fn min_isr<'a>(object: &Object<'a>, derived: &Derived<'a>) -> Option<(i32, ConfigSource, &'a Partition)> {
     let (topic, partition) = (object.topic()?, object.partition()?);
     let of_topic = *object.min_isr.get_or_init(|| derived.min_isr().of_topic(topic));
