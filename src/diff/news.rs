@@ -8,7 +8,7 @@ use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::model::{FieldChange, Id, Kind, Object, Part, Value, entity_name};
 use crate::text::{Thousands, counted, in_unit, listed};
 use std::cmp::Reverse;
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 
 /// One summary line, for an object or a group with the same change.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,6 +25,14 @@ pub struct News {
 /// The maximum number of objects to list individually.
 const NAMED: usize = 20;
 
+const OFFLINE: &str = "offline";
+const UNCLEAN: &str = "unclean election: records are lost";
+
+/// Whether a line tells of an outage or of lost records. Routine changes must not crowd it out, however many they are.
+fn is_grave(kind: Kind, words: &str) -> bool {
+    kind == Kind::Partition && (words.starts_with(OFFLINE) || words == UNCLEAN)
+}
+
 /// Condenses differences, added in diff order, into a few lines. The number of groups it keeps is bounded.
 #[derive(Debug)]
 pub struct Digest<'a> {
@@ -39,8 +47,8 @@ pub struct Digest<'a> {
     told: HashSet<String>,
     groups: Vec<Group>,
     places: HashMap<(Kind, Action, String), usize>,
-    /// The number of groups per kind.
-    sizes: HashMap<Kind, usize>,
+    /// The number of groups by kind, action and [`is_grave`].
+    sizes: HashMap<(Kind, Action, bool), usize>,
     /// Counts of changes omitted because their kind had too many groups.
     left_out: HashMap<(Kind, Action), u64>,
 }
@@ -115,9 +123,11 @@ impl<'a> Digest<'a> {
             // Producer id allocation is routine, so omit it if anything else changed.
             self.groups.retain(|group| group.kind != Kind::ProducerIds);
         }
-        // For partitions, list the largest groups first.
+        // For partitions, list lost records first, then outages, then the largest groups.
         let size = |group: &Group| if group.kind == Kind::Partition { group.count } else { 0 };
-        self.groups.sort_by_key(|group| (group.kind, Reverse(size(group))));
+        self.groups.sort_by_key(|group| {
+            (group.kind, group.words != UNCLEAN, !is_grave(group.kind, &group.words), Reverse(size(group)))
+        });
         let mut news = Vec::new();
         let mut shown: HashMap<(Kind, Action), usize> = HashMap::new();
         let mut groups = self.groups.into_iter().peekable();
@@ -157,7 +167,7 @@ impl<'a> Digest<'a> {
         name: impl FnOnce() -> String,
         path: impl FnOnce() -> String,
     ) {
-        /// The maximum number of groups per kind.
+        /// The maximum of each of `sizes`.
         const MOST: usize = 1000;
         let key = (kind, action, words);
         if let Some(group) = self.places.get(&key).and_then(|at| self.groups.get_mut(*at)) {
@@ -167,7 +177,7 @@ impl<'a> Digest<'a> {
             }
             return;
         }
-        let size = self.sizes.entry(kind).or_default();
+        let size = self.sizes.entry((kind, action, is_grave(kind, &key.2))).or_default();
         *size = size.saturating_add(1);
         if *size > MOST {
             let left_out = self.left_out.entry((kind, action)).or_default();
@@ -567,17 +577,20 @@ fn of_node(difference: &Difference, reveal: bool) -> Vec<String> {
 
 /// Describes the changes to a partition that is in both states. Equal changes yield equal strings, for grouping.
 fn of_partition(difference: &Difference, after: &Image) -> Vec<String> {
-    let ids = |value: &Option<Value>| match value {
-        Some(Value::List(all)) => all.iter().filter_map(Value::number).collect::<BTreeSet<i64>>(),
-        _ => BTreeSet::new(),
+    let ids = |value: &Option<Value>| {
+        let Some(Value::List(all)) = value else { return Vec::new() };
+        let mut ids: Vec<i64> = all.iter().filter_map(Value::number).collect();
+        ids.sort_unstable();
+        ids.dedup();
+        ids
     };
-    let brokers = |ids: &BTreeSet<i64>| {
-        let names: Vec<String> = ids.iter().map(i64::to_string).collect();
-        format!("broker{} {}", if ids.len() == 1 { "" } else { "s" }, listed(&names))
+    let brokers = |ids: &[i64]| match ids {
+        [one] => format!("broker {one}"),
+        ids => format!("brokers {}", listed(ids)),
     };
     let moved = |field: &FieldChange| {
         let (old, new) = (ids(&field.before), ids(&field.after));
-        let left = |a: &BTreeSet<i64>, b: &BTreeSet<i64>| a.difference(b).copied().collect::<BTreeSet<i64>>();
+        let left = |a: &[i64], b: &[i64]| Vec::from_iter(a.iter().copied().filter(|id| b.binary_search(id).is_err()));
         (left(&old, &new), left(&new, &old))
     };
     let mut words = Vec::new();
@@ -599,7 +612,7 @@ fn of_partition(difference: &Difference, after: &Image) -> Vec<String> {
             }
             (Some(old), None) => {
                 is_offline = true;
-                format!("offline{}", why(old))
+                format!("{OFFLINE}{}", why(old))
             }
             (None, new) => format!("online again, leader {}", new.unwrap_or(-1)),
         });
@@ -630,7 +643,7 @@ fn of_partition(difference: &Difference, after: &Image) -> Vec<String> {
     if let Some(field) = difference.field("leaderRecoveryState")
         && field.after.as_ref().and_then(Value::as_text) == Some("RECOVERING")
     {
-        words.push("unclean election: records are lost".to_owned());
+        words.push(UNCLEAN.to_owned());
     }
     if words.is_empty() {
         words.push("other details".to_owned());

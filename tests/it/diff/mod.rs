@@ -203,3 +203,22 @@ fn a_difference_is_selected_by_what_it_is_called() {
         }
     }
 }
+
+#[test]
+fn routine_changes_do_not_crowd_out_an_outage_or_lost_records() {
+    use crate::made::{T, change, partition, state, topic};
+    // More leader changes than are shown, and more than are counted separately.
+    for pairs in [30, 1100] {
+        let last = 2 * pairs;
+        let mut records = vec![topic("t", T)];
+        records.extend((0..last + 3).map(|n| partition(T, n, &[n / 2, 9999])));
+        let before = state(&records);
+        records.extend((0..=last).map(|n| change(n).set("Leader", 9999)));
+        records.extend([change(last + 1).set("Leader", -1), change(last + 2).set("LeaderRecoveryState", 1i8)]);
+        let after = state(&records);
+        let mut digest = kraftlens::diff::Digest::between(before.image(), after.image(), false, false);
+        differences(&before, &after, &Selection::default()).iter().for_each(|difference| digest.add(difference));
+        let named: Vec<String> = digest.finish().into_iter().filter_map(|news| news.path).collect();
+        assert_eq!(named, [last + 2, last + 1].map(|n| Id::Partition(T, n).path(Some("t"))));
+    }
+}
