@@ -14,7 +14,7 @@ pub struct Baseline(BTreeMap<String, Accepted>);
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(super) struct Accepted {
-    /// Tree paths of the objects, or locations for read problems.
+    /// Tree paths of the objects, locations for read problems, or summaries for problems between copies.
     pub(super) objects: BTreeSet<String>,
     /// Set if there were too many objects to list: any objects are then accepted, up to this count.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -76,6 +76,17 @@ impl Baseline {
             let paths = evidence.objects.iter().map(|object| object.path.clone());
             accepted.objects.extend(paths);
         }
+    }
+
+    /// Also accepts a problem between copies. These all have one code and place, so the summary identifies it.
+    pub fn with_between(mut self, problem: &Problem) -> Self {
+        self.0.entry(problem.code.to_string()).or_default().objects.insert(problem.summary.clone());
+        self
+    }
+
+    /// Whether a problem between copies is accepted.
+    pub fn has_between(&self, problem: &Problem) -> bool {
+        self.of_code(problem.code.as_str()).is_some_and(|accepted| accepted.objects.contains(&problem.summary))
     }
 
     /// Parses the JSON written by [`Baseline::to_json`].

@@ -226,6 +226,10 @@ codes! {
     MissingReplica = "missing-replica", Warning;
     /// A directory or link that could not be read.
     UnreadDirectory = "unread-directory", Warning;
+
+    // compare: several copies
+    /// A problem between the copies of one cluster.
+    Compare = "compare", Error;
 }
 
 impl Code {
@@ -279,6 +283,7 @@ impl Code {
                 | Self::StrayDirectory
                 | Self::MissingReplica
                 | Self::UnreadDirectory
+                | Self::Compare
                 | Self::Rule(_)
         )
     }

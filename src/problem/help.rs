@@ -416,6 +416,11 @@ impl Code {
                 READS,
                 "Run kraftlens as the user that Kafka runs as, or with sudo.",
             ),
+            Self::Compare => help(
+                "The nodes disagree about their records, ids or voters, or too few of them can vote.",
+                "The voters may elect no leader, or one that lacks records. Those records are then lost.",
+                COMPARE,
+            ),
             Self::Rule(_) => return None,
         })
     }

@@ -521,6 +521,27 @@ fn a_problem_between_copies_is_in_sarif_and_junit() {
 }
 
 #[test]
+fn a_problem_between_copies_is_selected_like_any_other() {
+    let folder = tempfile::tempdir().unwrap();
+    let (nodes, baseline) = (folder.path().join("nodes"), folder.path().join("accepted.json"));
+    copy_folder(&case("NB-12-an-empty-disk-beside-a-lagging-one"), &nodes);
+    let assert_reported = |more: &[&str], expected: bool| {
+        for (format, mark) in [("sarif", r#""ruleId": "compare""#), ("text", "  compare\n")] {
+            let ran = kraftlens(["audit", arg(&nodes), "--fail-on", "error", "-o", format].iter().chain(more));
+            assert_eq!((ran.out.contains(mark), ran.status), (expected, expected.into()), "{more:?}: {}", ran.out);
+        }
+    };
+    assert_reported(&["--rule", "compare"], true);
+    assert_reported(&["--rule", "wide-acl"], false);
+    assert_reported(&["--ignore", "compare"], false);
+    assert_reported(&["--write-baseline", arg(&baseline)], true);
+    assert_reported(&["--baseline", arg(&baseline)], false);
+    // Now something else is wrong between them.
+    fs::remove_dir_all(nodes.join("controller-1")).unwrap();
+    assert_reported(&["--baseline", arg(&baseline)], true);
+}
+
+#[test]
 fn info_fails_whenever_a_node_cannot_start_safely() {
     let folder = tempfile::tempdir().unwrap();
     copy_folder(&samples().join("kafka-4.4.0-dynamic/broker-1"), folder.path());

@@ -23,7 +23,7 @@ use crate::log::Log;
 use crate::overview::{Comparison, Kin, namesakes};
 use crate::page::{Page, Row, Tone, test_for};
 use crate::preflight::Given;
-use crate::problem::{Code, Problem, RuleCode, Severity};
+use crate::problem::{Code, Problem, Severity};
 use crate::text::{Thousands, counted, parse_time};
 use clap::{Args, ValueEnum};
 use std::collections::BTreeSet;
@@ -111,9 +111,6 @@ struct Audited {
     between: Option<Problem>,
 }
 
-/// The code of a problem between copies: the command that has the details.
-const COMPARE: Code = Code::Rule(RuleCode { id: "compare", severity: Severity::Error });
-
 impl Audited {
     /// Its problems, without steps that contradict the plan.
     fn problems(&self) -> Vec<Problem> {
@@ -168,13 +165,19 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
     for (at, audited) in all.iter_mut().enumerate() {
         audited.has_plan = clusters.iter().flat_map(|kin| &kin.compared).any(|answer| answer.repairs.contains(&at));
         audited.between = clusters.iter().find(|kin| kin.copies.first() == Some(&at)).and_then(|kin| {
-            let answer = kin.compared.as_ref()?;
-            let problem = Problem::new(COMPARE, Place::file(args.paths.first()?.as_path()), &answer.headline);
+            let answer = kin.compared.as_ref().filter(|_| parameters.wants(Code::Compare))?;
+            let problem = Problem::new(Code::Compare, Place::file(args.paths.first()?.as_path()), &answer.headline);
             Some(Problem { severity: answer.severity?, steps: answer.steps.clone(), ..problem })
         });
+        if audited.between.take_if(|problem| parameters.baseline.has_between(problem)).is_some() {
+            audited.audit.accepted = audited.audit.accepted.saturating_add(1);
+            audited.audit.is_ruled = false;
+        }
     }
     if let Some(path) = &args.write_baseline {
-        let baseline = Baseline::of(all.iter().map(|audited| &audited.audit)).to_json()?;
+        let baseline = Baseline::of(all.iter().map(|audited| &audited.audit));
+        let baseline =
+            all.iter().flat_map(|audited| &audited.between).fold(baseline, Baseline::with_between).to_json()?;
         let io = |error| Error::new(ErrorKind::Io(error), Place::file(path.as_path()));
         // Never overwrite anything but a baseline: it could be the log.
         if path.exists() && (!path.is_file() || read_baseline(path).is_err()) {
@@ -188,7 +191,7 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
         AuditFormat::Sarif => sarif::write(&all, console.out)?,
         AuditFormat::Junit => junit::write(&all, &parameters, args.fail_on, console.out)?,
     }
-    let between = clusters.iter().filter_map(|cluster| cluster.compared.as_ref()?.severity);
+    let between = all.iter().flat_map(|audited| &audited.between).map(|problem| problem.severity);
     let worst = all
         .iter()
         .filter_map(|audited| judged(&audited.audit).iter().map(|problem| problem.severity).max())
@@ -223,11 +226,19 @@ fn page(all: &[Audited], clusters: &[Kin], comparison: Option<&Comparison>, args
         let mut others: Vec<(&Audited, Diagnosis)> =
             others.iter().map(|audited| (*audited, Diagnosis::of(&audited.audit))).collect();
         let repaired = compared.iter().flat_map(|answer| &answer.repairs).filter_map(|at| all.get(*at));
-        let repaired: Vec<&Path> =
+        let mut repaired: Vec<&Path> =
             repaired.map(|copy| copy.audit.state.image().log().folder().unwrap_or(&copy.path)).collect();
-        let each = std::iter::once(&mut diagnosis).chain(others.iter_mut().map(|(_, own)| own));
-        let covered = if args.all { Vec::new() } else { merge_copies(each, &repaired) };
-        let at_odds = compared.as_ref().and_then(|answer| Some((answer, answer.severity.filter(is_problem)?)));
+        let compared = compared.as_ref().filter(|answer| answer.severity.is_none() || newest.between.is_some());
+        let mut each: Vec<_> = std::iter::once(&mut diagnosis).chain(others.iter_mut().map(|(_, own)| own)).collect();
+        if compared.is_none() {
+            // The plan is hidden, so the damage that it repairs is reported separately.
+            for folder in std::mem::take(&mut repaired) {
+                let causes = each.iter_mut().flat_map(|own| &mut own.problems);
+                causes.for_each(|cause| defer_to_plan(&mut cause.problem, folder));
+            }
+        }
+        let covered = if args.all { Vec::new() } else { merge_copies(each.into_iter(), &repaired) };
+        let at_odds = compared.and_then(|answer| Some((answer, answer.severity.filter(is_problem)?)));
         let counts = others.iter().map(|(_, own)| own.problems.len());
         let problems = counts.fold(diagnosis.problems.len(), usize::saturating_add);
         let worst = others.iter().map(|(_, own)| own.worst()).chain([diagnosis.worst(), at_odds.map(|(_, bad)| bad)]);
@@ -241,7 +252,7 @@ fn page(all: &[Audited], clusters: &[Kin], comparison: Option<&Comparison>, args
                 let rows = covered.iter().map(|Cause { problem, .. }| {
                     Row::new(problem.code.as_str(), format!("{}: {}", problem.place, problem.summary))
                 });
-                page.finding(severity, &answer.headline, rows.chain(answer.rows()).collect(), COMPARE.as_str());
+                page.finding(severity, &answer.headline, rows.chain(answer.rows()).collect(), Code::Compare.as_str());
             }
             (None, Some(answer)) if problems == 0 => page.line(&answer.headline, None),
             (None, _) => {}

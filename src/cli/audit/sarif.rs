@@ -3,7 +3,7 @@
 //! Written by hand: a few of its many objects are enough here, and the crate for it builds hundreds of types
 //! from the schema each time.
 
-use super::{Audited, COMPARE};
+use super::Audited;
 use crate::audit::rule;
 use crate::error::Place;
 use crate::problem::{Code, Problem, Severity, Witness};
@@ -138,9 +138,8 @@ impl Run {
 impl Descriptor {
     fn of(code: Code) -> Self {
         let rule = rule(code);
-        let own = if code == COMPARE { "A problem between the copies of one cluster." } else { code.meaning() };
-        let title = rule.map_or(own, |rule| rule.title);
-        let meaning = rule.map_or(own, |rule| rule.meaning);
+        let title = rule.map_or(code.meaning(), |rule| rule.title);
+        let meaning = rule.map_or(code.meaning(), |rule| rule.meaning);
         Self {
             id: code.as_str(),
             short_description: message(title),
