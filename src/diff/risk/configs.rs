@@ -33,7 +33,14 @@ pub(super) fn config(
     let Some(field) = difference.field("value") else {
         return;
     };
-    let before = effective(risks.before, field.before.as_ref());
+    let mut before = effective(risks.before, field.before.as_ref());
+    // Kafka: a local retention of -2 means the topic's total retention. A broker's default has no single total.
+    if let (Some(total), Some(-2)) = (key.strip_prefix("local."), before.number()) {
+        let own =
+            risks.before.configs().get(resource).and_then(|configs| risks.before.config_value(*configs.get(total)?));
+        let value = own.map(String::from).or_else(|| inherited(risks.before, resource, total));
+        before = Setting { value, own: false };
+    }
     let after = effective(risks.after, field.after.as_ref());
     // The bare name of `listener.name.LISTENER.KEY`.
     let name = definition(kind, key).map_or(&**key, |definition| definition.name);
