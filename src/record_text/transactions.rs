@@ -1,8 +1,9 @@
 //! Finds the metadata transactions in the segments before printing, because only a later record shows whether a
 //! transaction commits.
 
+use crate::image::DecodedRecord;
 use crate::log::{Batch, Log};
-use crate::record::{self, Frame, MetadataRecord};
+use crate::record::{Frame, MetadataRecord};
 use crate::source::RecordRef;
 use crate::text::named;
 
@@ -59,14 +60,16 @@ impl Transactions {
         let mut found = Vec::from_iter(before);
         let mut open = begins_open;
         let batches = batches.filter(|batch| batch.counts() && !batch.in_checkpoint() && !batch.header().is_control());
-        for record in batches.flat_map(|batch| batch.records()).filter_map(Result::ok) {
+        for (log, record) in
+            batches.flat_map(|batch| batch.records().flatten().map(move |record| (batch.log(), record)))
+        {
             let value = record.value().unwrap_or_default();
             if !Frame::parse(value).is_ok_and(|frame| matches!(frame.api_key, 23..=25)) {
                 continue;
             }
             let at = record.reference();
-            let fate = match record::read(value).map(|reading| reading.record) {
-                Ok(MetadataRecord::BeginTransaction(begin)) if !open => {
+            let fate = match DecodedRecord::of(log, &record).reading().map(|reading| &reading.record) {
+                Some(MetadataRecord::BeginTransaction(begin)) if !open => {
                     open = true;
                     found.push(Within {
                         name: begin.name.value().map(|name| name.to_str().into_owned()),
@@ -76,8 +79,8 @@ impl Transactions {
                     });
                     continue;
                 }
-                Ok(MetadataRecord::EndTransaction(_)) if open => Fate::Committed,
-                Ok(MetadataRecord::AbortTransaction(_)) if open => Fate::Aborted,
+                Some(MetadataRecord::EndTransaction(_)) if open => Fate::Committed,
+                Some(MetadataRecord::AbortTransaction(_)) if open => Fate::Aborted,
                 _ => continue,
             };
             open = false;

@@ -2,13 +2,13 @@
 //! and only the records that release can read.
 
 use super::{Matching, Node, Pattern, Tree, is_known_mechanism, names};
-use crate::image::{METADATA_VERSION, Provenance, State};
+use crate::image::{DecodedRecord, METADATA_VERSION, Provenance, State};
 use crate::kafka::levels::{self, Level};
 use crate::kafka::releases::Release;
 use crate::kafka::{codes, configs};
 use crate::log::{Batch, Log};
 use crate::model::Id;
-use crate::record::{self, MetadataRecord, Reading};
+use crate::record::{MetadataRecord, Reading};
 use crate::text::java_cmp;
 use std::sync::Arc;
 
@@ -47,9 +47,12 @@ impl ShellPlace {
 }
 
 /// Reads a file as the 4.3.1 shell does, skipping records it cannot read, config keys it drops and levels it does not
-/// know.
+/// know. With `--schema` or `--assume-compatible`, every record that can be decoded counts as readable.
 pub fn read_as_shell(log: Arc<Log>) -> State {
-    State::read_taking(log, |reading| is_read(reading) && applies(&reading.record))
+    match log.has_only_built_in_schemas() {
+        true => State::read_taking(log, |reading| is_read(reading) && applies(&reading.record)),
+        false => State::read_taking(log, |reading| applies(&reading.record)),
+    }
 }
 
 /// Whether the release can read a record.
@@ -83,10 +86,12 @@ fn provenance(log: &Log) -> Provenance {
         if batch.header().is_control() || !batch.is_applied() {
             return None;
         }
-        let values = batch.records().filter_map(Result::ok).map(|r| r.value());
-        let readings = values.map(|value| record::read(value.unwrap_or_default()));
-        let read = readings.filter(|r| r.as_ref().is_ok_and(is_read)).count();
-        let last = i64::try_from(read).ok()?.checked_sub(1).filter(|n| *n >= 0)?;
+        let read = batch.records().flatten().filter(|record| match DecodedRecord::of(log, record) {
+            DecodedRecord::Typed(reading) if log.has_only_built_in_schemas() => is_read(&reading),
+            DecodedRecord::Named(_) => true,
+            other => other.reading().is_some(),
+        });
+        let last = i64::try_from(read.count()).ok()?.checked_sub(1).filter(|n| *n >= 0)?;
         Some(Provenance {
             offset: batch.header().base_offset.plus(last),
             epoch: batch.header().epoch,

@@ -12,7 +12,7 @@ use kraftlens::log::{Log, Options};
 use kraftlens::problem::Code;
 use kraftlens::record::{dynamic, json};
 use kraftlens::schema::{Default, Field, Given, Record, Schemas, Struct, Type};
-use kraftlens::tree::{Secrets, Tree};
+use kraftlens::tree::{Secrets, ShellTree, Tree, read_as_shell};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::fmt::Write as _;
@@ -568,4 +568,32 @@ fn strict_fails_every_command_on_what_is_not_understood_and_none_on_the_rest() {
         let ran = here.with_schemas(words);
         assert_eq!(ran.status, 0, "{words:?}: {}{}", ran.out, ran.err);
     }
+}
+
+#[test]
+fn transactions_and_kafkas_shell_read_by_given_schemas() {
+    let schema = r#"{ "apiKey": 24, "type": "metadata", "name": "EndTransactionRecord",
+        "validVersions": "0-1", "flexibleVersions": "0+", "fields": [] }"#;
+    let (begin, end) = (vec![1, 23, 0, 0], vec![1, 24, 1, 0]);
+    let setting = Setting::of(&[("End.json", schema)], &[LEVEL.to_vec(), begin, end]);
+    let records = ["records", "-o", "jsonl"];
+    let is_committed = |ran: Ran| ran.out.contains(r#""state":"committed""#);
+    let offset = |schemas| support::numbers(&in_shell(&setting, schemas, "/image/provenance").unwrap())[0];
+    assert_eq!((is_committed(setting.run(&records)), offset(false)), (false, 1));
+    assert_eq!((is_committed(setting.with_schemas(&records)), offset(true)), (true, 2));
+}
+
+#[test]
+fn kafkas_shell_does_not_take_a_patched_record_for_a_draft() {
+    let record = Schemas::builtin().metadata(0).unwrap();
+    let broker = kraftlens::record::record("RegisterBrokerRecord", 3).set("BrokerId", 1).to_bytes().unwrap();
+    let setting = Setting::of(&[("Broker.json", &file_of(record, &one_more_tag(record)))], &[LEVEL.to_vec(), broker]);
+    let shown = |schemas| in_shell(&setting, schemas, "/image/cluster/brokers/1").unwrap();
+    assert_eq!(shown(true), shown(false));
+}
+
+fn in_shell(setting: &Setting, schemas: bool, path: &str) -> Option<String> {
+    let state = read_as_shell(Arc::clone(setting.state(schemas, false).image().log()));
+    let tree = ShellTree::new(Tree::new(&state, Secrets::Masked));
+    tree.find(&[], path).first().map(|place| tree.text(&place.node))
 }
