@@ -11,7 +11,7 @@ pub use problem::{about, consequences, steps, test_for};
 pub use wrap::wrapped;
 
 use crate::problem::Severity;
-use crate::text::{PadLeft, PadRight, display_width, escape};
+use crate::text::{PadLeft, PadRight, display_width, escape, escape_sentence};
 
 /// What a color is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -148,7 +148,7 @@ impl Page {
         for block in &self.blocks {
             match block {
                 Block::Words(words, tone) => {
-                    let wrapped = wrapped(&escape(words), width.unwrap_or(usize::MAX));
+                    let wrapped = wrapped(&escape_sentence(words), width.unwrap_or(usize::MAX));
                     lines.extend(wrapped.into_iter().map(|line| Line { pieces: vec![(*tone, line)], leads_to: None }));
                 }
                 Block::Head(row, name) => headed(row, name, width, &mut lines),
@@ -174,7 +174,7 @@ fn headed(row: &Row, name: &str, width: Option<usize>, lines: &mut Vec<Line>) {
     let room = if is_beside { beside } else { whole };
     let (mut label, mut beside) = (row.label.as_str(), Some(name).filter(|_| is_beside));
     let mut line = |pieces| lines.push(Line { pieces, leads_to: row.leads_to.clone() });
-    for words in wrapped(&escape(&row.words), room.unwrap_or(usize::MAX)) {
+    for words in wrapped(&escape_sentence(&row.words), room.unwrap_or(usize::MAX)) {
         let mut pieces = vec![(row.tone, PadRight(std::mem::take(&mut label), HEAD).to_string())];
         match beside.take() {
             Some(name) => {
@@ -200,7 +200,7 @@ fn laid_out(blanks: usize, rows: &[Row], width: Option<usize>, lines: &mut Vec<L
     for (row, label) in rows.iter().zip(labels) {
         let mut label = label.as_str();
         let wrap = if row.is_command { wrap::command } else { wrapped };
-        for words in wrap(&escape(&row.words), room) {
+        for words in wrap(&escape_sentence(&row.words), room) {
             let label =
                 (Some(Tone::Quiet), format!("{:blanks$}{}  ", "", PadRight(std::mem::take(&mut label), widest)));
             lines.push(Line { pieces: vec![label, (row.tone, words)], leads_to: row.leads_to.clone() });

@@ -33,7 +33,7 @@ pub use near::distance;
 pub use order::{decimal_key, java_cmp};
 pub use properties::properties;
 pub use quoted::Quoted;
-pub use shell::{shell_comment, shell_word};
+pub use shell::{escape_sentence, shell_comment, shell_word};
 pub use time::{Clock, JavaTime, NotATime, Rfc3339, Utc, parse_time};
 pub use when::{NoMoment, TypedTime, parse_when};
 pub use width::{PadLeft, PadRight, display_width};

@@ -53,7 +53,7 @@ mod verify;
 mod when;
 
 use crate::error::{Error, ErrorKind};
-use crate::text::Escaped;
+use crate::text::escape_sentence;
 use clap::error::ErrorKind as Unparsed;
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use common::{At, Common};
@@ -292,7 +292,7 @@ fn is_text(matches: &ArgMatches) -> bool {
 
 fn hint_misplaced(words: &[String], console: &mut Console<'_>) {
     if let Some(hint) = misplaced::hint(&Cli::command(), words) {
-        let _ = writeln!(console.err, "hint: {}", Escaped(&hint));
+        let _ = writeln!(console.err, "hint: {}", escape_sentence(&hint));
     }
 }
 

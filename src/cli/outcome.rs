@@ -170,7 +170,7 @@ pub(crate) fn complain(error: &Error, err: &mut dyn Write) {
                 let _ = writeln!(err, "  and {more} more");
             }
             let path = error.place().file.as_deref().unwrap_or(Path::new("")).to_string_lossy();
-            let _ = writeln!(err, "hint: `kraftlens compare {}` shows how they differ", Escaped(&shell_word(&path)));
+            let _ = writeln!(err, "hint: `kraftlens compare {}` shows how they differ", shell_word(&path));
         }
         ErrorKind::NoMetadata => {
             let _ = writeln!(

@@ -2,7 +2,7 @@
 
 use super::outcome::complain;
 use crate::error::{Error, ErrorKind, Place};
-use crate::text::{distance, escape, shell_word};
+use crate::text::{distance, shell_word};
 use crate::tree::{Component, Node, Tree, push_component, split};
 use std::io::Write;
 
@@ -21,7 +21,7 @@ pub(crate) fn complain_of_missing(tree: &Tree<'_>, path: &str, err: &mut dyn Wri
         return;
     }
     let input = tree.state().image().log().path().to_string_lossy();
-    let input = escape(&shell_word(&input)).into_owned();
+    let input = shell_word(&input);
     if let Some(topic) = path.strip_prefix("/image/topics/byName/") {
         let topic = shell_word(topic.split('/').next().unwrap_or(topic));
         let _ = writeln!(err, "hint: `kraftlens history {input} {topic}` shows whether it existed earlier");

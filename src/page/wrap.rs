@@ -26,13 +26,15 @@ pub(super) fn command(text: &str, width: usize) -> Vec<String> {
         return vec![text.to_owned()];
     }
     let mut arguments: Vec<String> = Vec::new();
-    let (mut is_quoted, mut is_option) = (false, false);
+    let (mut quote, mut is_option) = (None, false);
     for word in text.split(' ') {
         match arguments.last_mut() {
-            Some(last) if is_quoted || (is_option && !word.starts_with("--")) => last.extend([" ", word]),
+            Some(last) if quote.is_some() || (is_option && !word.starts_with("--")) => last.extend([" ", word]),
             _ => arguments.push(word.to_owned()),
         }
-        is_quoted ^= word.replace("\\'", "").matches('\'').count() % 2 == 1;
+        for mark in word.matches(['\'', '"']) {
+            quote = if quote == Some(mark) { None } else { quote.or(Some(mark)) };
+        }
         is_option = word.starts_with("--");
     }
     let mut lines = Vec::new();

@@ -1,6 +1,6 @@
 //! Shell quoting.
 
-use super::escape::{Escaped, needs_escape};
+use super::escape::{Escaped, escape, needs_escape};
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
@@ -12,7 +12,7 @@ pub fn shell_word(word: &str) -> Cow<'_, str> {
         return Cow::Borrowed(word);
     }
     if !word.contains(|c| c != '\\' && needs_escape(c)) {
-        // No backslash escapes an apostrophe: page output doubles it, which would end the quotes.
+        // No backslash escapes an apostrophe: if output doubled it, the quotes would end.
         return Cow::Owned(match word.contains('\'') && !word.contains(['"', '$', '`', '\\', '!']) {
             true => format!("\"{word}\""),
             false => format!("'{}'", word.replace('\'', "'\"'\"'")),
@@ -35,6 +35,22 @@ pub fn shell_word(word: &str) -> Cow<'_, str> {
     }
     out.push('\'');
     Cow::Owned(out)
+}
+
+/// Escapes a sentence that may contain a command. Backslashes between single quotes are not doubled, so a
+/// [`shell_word`] after a space stays as it is. Control characters are escaped everywhere.
+pub fn escape_sentence(text: &str) -> Cow<'_, str> {
+    if !text.contains('\\') {
+        return escape(text);
+    }
+    // Quotes are not counted, because the sentence may have apostrophes of its own.
+    let mut is_open = false;
+    let parts = text.split_inclusive('\'').map(|part| {
+        let is_quoted = is_open && part.ends_with('\'');
+        is_open = [" '", "$'", "\"'"].iter().any(|opening| part.ends_with(opening));
+        if is_quoted { part.split('\\').map(escape).collect::<Vec<_>>().join("\\").into() } else { escape(part) }
+    });
+    Cow::Owned(parts.collect())
 }
 
 /// Formats a shell comment, escaped so that it stays on one line.
@@ -67,5 +83,11 @@ mod tests {
             assert_eq!(shell_word(word), quoted);
         }
         assert_eq!(shell_comment("a\nrm x"), r"# a\nrm x");
+    }
+
+    #[test]
+    fn only_quoted_backslashes_stay_single() {
+        assert_eq!(escape_sentence(r"it's a\b: ls 'a\b' a\b 'c\"), r"it's a\\b: ls 'a\b' a\\b 'c\\");
+        assert_eq!(escape_sentence("ls '\\ \x1b\n'"), r"ls '\ \x1b\n'");
     }
 }

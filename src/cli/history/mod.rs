@@ -209,7 +209,7 @@ pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>
         let first = log.segments().first().map(LogFile::kind);
         if is_topic && !matches!(first, Some(FileKind::Segment { base: Offset(0) })) {
             let command = common.hint(&["records", &args.path.to_string_lossy(), "--type", "REMOVE_TOPIC_RECORD"]);
-            writeln!(console.err, "hint: a deletion records only the topic id; see `{}`", Escaped(&command))?;
+            writeln!(console.err, "hint: a deletion records only the topic id; see `{command}`")?;
         }
         outcome.failed = true;
     } else if told == 0 {

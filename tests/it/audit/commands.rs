@@ -36,3 +36,20 @@ fn a_host_that_is_none_is_left_out() {
 fn a_name_is_not_taken_for_a_placeholder() {
     assert_advises(&[config(2, "News", "retention.ms", Some("1"))], "--entity-name News --delete-config");
 }
+
+#[cfg(unix)]
+#[test]
+fn bash_reads_a_name_on_a_page_as_it_was() {
+    use kraftlens::page::{Page, Row};
+    for name in [r"CORP\ann", r"a\\b\", r"\'; echo no; '\", "\\\x1b[2J'\n$(echo no)", "a\u{202e}b"] {
+        let word = kraftlens::text::shell_word(name);
+        let mut page = Page::default();
+        page.rows(vec![Row::command("", format!("printf %s {word} 'b c' {word}"))]);
+        for width in [None, Some(10)] {
+            let lines: Vec<_> = page.lines(width).into_iter().map(|line| line.pieces[1].1.clone()).collect();
+            assert!(lines.concat().bytes().all(|byte| matches!(byte, b' '..=b'~')), "{lines:?}");
+            let ran = std::process::Command::new("bash").args(["-c", &lines.join("\n")]).output().unwrap();
+            assert_eq!(String::from_utf8(ran.stdout).unwrap(), format!("{name}b c{name}"), "{lines:?}");
+        }
+    }
+}
