@@ -16,6 +16,7 @@ use clap::{Args, ValueEnum};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// The flag of commands that show one state.
@@ -85,6 +86,10 @@ pub(crate) struct Common {
     /// Whether the process ends after this command. At a prompt it does not.
     #[arg(skip)]
     pub(crate) is_last: bool,
+
+    /// Set by Ctrl-C while a command runs at the prompt.
+    #[arg(skip)]
+    pub(crate) stop: Arc<AtomicBool>,
 
     /// The schemas loaded from `--schema`.
     #[arg(skip)]

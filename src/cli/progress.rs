@@ -2,6 +2,7 @@
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::cell::{Cell, RefCell};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 /// How long a terminal waits before the bar shows.
@@ -47,20 +48,21 @@ impl Progress {
     }
 }
 
-/// A bar that starts again for each pass over a log.
-pub(crate) struct Passes {
+/// A bar that starts again for each pass over a log. It ends the pass once `stop` is set.
+pub(crate) struct Passes<'a> {
+    stop: &'a AtomicBool,
     bar: RefCell<Progress>,
     /// Bytes done, and all bytes.
     bytes: Cell<(usize, usize)>,
 }
 
-impl Passes {
-    pub(crate) fn new(words: &'static str) -> Self {
-        Self { bar: Progress::new(words).into(), bytes: Cell::default() }
+impl<'a> Passes<'a> {
+    pub(crate) fn new(words: &'static str, stop: &'a AtomicBool) -> Self {
+        Self { stop, bar: Progress::new(words).into(), bytes: Cell::default() }
     }
 }
 
-impl crate::image::Progress for Passes {
+impl crate::image::Progress for Passes<'_> {
     fn expect(&self, all: usize) {
         self.bytes.set((0, all));
     }
@@ -69,6 +71,6 @@ impl crate::image::Progress for Passes {
         self.bytes.update(|(done, all)| (done.saturating_add(more), all));
         let (done, all) = self.bytes.get();
         self.bar.borrow_mut().at(done as u64, all as u64);
-        true
+        !self.stop.load(Ordering::Relaxed)
     }
 }

@@ -8,6 +8,7 @@ use crate::log::Moment;
 use crate::overview;
 use crate::text::{TypedTime, Utc};
 use std::path::Path;
+use std::sync::atomic::Ordering;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum When {
@@ -55,9 +56,25 @@ impl When {
             }
             Self::LastHealthy => {
                 let log = common.as_of(None).open(path)?;
-                let found = overview::last_healthy(&log, &Passes::new("looking for last-healthy"));
+                let found = overview::last_healthy(&log, &Passes::new("looking for last-healthy", &common.stop));
+                if common.stop.load(Ordering::Relaxed) {
+                    // The prompt treats this like output that Ctrl-C cut short.
+                    return Err(Failure::Write(std::io::Error::other("stopped")));
+                }
                 found.map(Moment::Offset).ok_or_else(|| usage("something was wrong at every offset of this log"))
             }
         }
     }
+}
+
+#[cfg(test)]
+#[test]
+fn a_canceled_search_has_no_answer() {
+    use crate::image::Progress as _;
+    let path = Path::new("tests/cases/RF-01-cluster-that-was-stopped/one-broker-down");
+    let common = <super::Cli as clap::Parser>::parse_from(["kraftlens", "info"]).common;
+    assert!(When::LastHealthy.moment(path, &common).is_ok());
+    common.stop.store(true, Ordering::Relaxed);
+    assert!(!Passes::new("", &common.stop).go_on(0));
+    assert!(matches!(When::LastHealthy.moment(path, &common), Err(Failure::Write(_))));
 }

@@ -81,22 +81,22 @@ pub(crate) fn run(args: &ShellArgs, common: &Common, console: &mut Console<'_>) 
         report_damage(state.problems(), console.err);
         writeln!(console.out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")?;
         console.out.flush()?;
-        return prompted(&mut KafkaShell::new(tree, true), console);
+        return prompted(&mut KafkaShell::new(tree, true), common, console);
     }
     let state = common.read(path)?;
     let mut shell = OurShell::new(path.to_owned(), common, &state);
     if words.is_empty() {
         print_notes(common, console.err);
         report_damage(state.problems(), console.err);
-        return prompted(&mut shell, console);
+        return prompted(&mut shell, common, console);
     }
     let after = shell.run(&words, &[], console)?;
     Ok(Outcome { failed: after == After::Failed, ..Outcome::of(state.problems()) })
 }
 
 // Damage was reported before the first prompt, so leaving the shell is a success.
-fn prompted(shell: &mut dyn Commands, console: &mut Console<'_>) -> Answer {
-    let failed = prompt::run(shell, console)?;
+fn prompted(shell: &mut dyn Commands, common: &Common, console: &mut Console<'_>) -> Answer {
+    let failed = prompt::run(shell, &common.stop, console)?;
     Ok(Outcome { failed, ..Outcome::default() })
 }
 

@@ -20,8 +20,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 const PROMPT: &str = ">> ";
 
 /// Runs lines until EOF or `exit`. Returns true if a line from non-interactive input failed.
-pub(super) fn run(shell: &mut dyn Commands, console: &mut Console<'_>) -> Result<bool, Failure> {
-    if io::stdin().is_terminal() { at_terminal(shell, console).map(|()| false) } else { piped(shell, console) }
+pub(super) fn run(
+    shell: &mut dyn Commands,
+    stop: &Arc<AtomicBool>,
+    console: &mut Console<'_>,
+) -> Result<bool, Failure> {
+    if io::stdin().is_terminal() { at_terminal(shell, stop, console).map(|()| false) } else { piped(shell, console) }
 }
 
 fn piped(shell: &mut dyn Commands, console: &mut Console<'_>) -> Result<bool, Failure> {
@@ -57,7 +61,11 @@ fn step(
     }
 }
 
-fn at_terminal<'s>(shell: &'s mut (dyn Commands + 's), console: &mut Console<'_>) -> Result<(), Failure> {
+fn at_terminal<'s>(
+    shell: &'s mut (dyn Commands + 's),
+    stop: &Arc<AtomicBool>,
+    console: &mut Console<'_>,
+) -> Result<(), Failure> {
     let config = Config::builder()
         .completion_type(CompletionType::List)
         .history_ignore_space(true)
@@ -67,7 +75,7 @@ fn at_terminal<'s>(shell: &'s mut (dyn Commands + 's), console: &mut Console<'_>
     let mut editor: Editor<Names<'_, '_>, DefaultHistory> = Editor::with_config(config).map_err(unreadable)?;
     editor.set_helper(Some(Names { shell: &shell }));
     let mut kept = Kept::load(&mut editor);
-    let stop = interrupts();
+    catch_interrupts(stop);
     loop {
         let line = match editor.readline(PROMPT) {
             Ok(line) => line,
@@ -84,7 +92,7 @@ fn at_terminal<'s>(shell: &'s mut (dyn Commands + 's), console: &mut Console<'_>
         stop.store(false, Ordering::Relaxed);
         let mut shell = shell.borrow_mut();
         let words = shell.words(&line);
-        let mut out = Stoppable { out: &mut *console.out, stop: &stop };
+        let mut out = Stoppable { out: &mut *console.out, stop };
         let mut one = Console {
             out: &mut out,
             err: &mut *console.err,
@@ -126,9 +134,8 @@ fn width() -> Option<usize> {
     terminal_size::terminal_size().map(|(width, _)| usize::from(width.0))
 }
 
-/// Set by Ctrl-C while a command runs: it ends at its next line. A second one ends the process.
-fn interrupts() -> Arc<AtomicBool> {
-    let stop = Arc::new(AtomicBool::new(false));
+/// Makes Ctrl-C set `stop` while a command runs, which ends its search or output. A second one ends the process.
+fn catch_interrupts(stop: &Arc<AtomicBool>) {
     #[cfg(unix)]
     {
         use signal_hook::consts::SIGINT;
@@ -136,7 +143,8 @@ fn interrupts() -> Arc<AtomicBool> {
         drop(signal_hook::flag::register_conditional_shutdown(SIGINT, 130, stop.clone()));
         drop(signal_hook::flag::register(SIGINT, stop.clone()));
     }
-    stop
+    #[cfg(not(unix))]
+    let _ = stop;
 }
 
 /// A writer that fails after Ctrl-C.
