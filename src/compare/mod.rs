@@ -654,7 +654,7 @@ fn unseen(election: &Election, members: &[usize], copies: &[Copy<'_>]) -> Option
         all.filter(|copy| copy.end > Offset(0) && copy.kept == copy.end).filter_map(Copy::node).collect();
     let short: Vec<NodeId> = election.here.iter().filter(|id| !whole.contains(id)).copied().collect();
     let is_sure = election.here.len().saturating_sub(short.len()) >= election.needed;
-    (election.is_possible() && !absent.is_empty() && !is_sure).then_some(Unseen { absent, short })
+    (!short.is_empty() && !absent.is_empty() && !is_sure).then_some(Unseen { absent, short })
 }
 
 /// Counts the records at or after `from`, excluding control and no-op records.

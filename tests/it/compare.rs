@@ -1,7 +1,7 @@
 //! Copies of one log: the samples that real nodes left, the split quorum of the cases, and logs built to
 //! part in one way each.
 
-use crate::support::{project, samples, walk};
+use crate::support::{numbers, project, samples, walk};
 use kraftlens::compare::{Cluster, Committed, Comparison, Reading, Relation, Verdict};
 use kraftlens::ids::{Epoch, NodeId, Offset, Timestamp};
 use kraftlens::image::State;
@@ -590,6 +590,25 @@ fn a_voter_that_is_not_here_may_have_more_than_an_empty_one() {
     let found = unseen("NB-12-an-empty-disk-beside-a-lagging-one", &["controller-2", "controller-3"]).unwrap();
     assert_eq!((found.absent, found.short), (vec![NodeId(1)], vec![NodeId(3)]));
     assert_eq!(unseen("RF-11-last-election-on-one-node/stopped-in-turn", &["n1", "n2"]), None);
+}
+
+/// A wiped voter may have been part of the majority that committed a record, together with the absent ones.
+#[test]
+fn absent_voters_are_asked_for_before_a_wiped_one_votes() {
+    let voters = [1, 2, 3, 4, 5];
+    let short = |id| Node::new(id).leader(1, 1, &voters, &voters);
+    let long = |id| short(id).level(1, 21);
+    let first_named = |nodes: &[Node]| {
+        nodes.iter().for_each(|node| drop(node.written()));
+        let mut words = vec!["compare"];
+        words.extend(nodes.iter().map(|node| crate::cli::arg(node.folder.path())));
+        let cluster = &crate::cli::json_of(&words)["clusters"][0];
+        cluster["unseen"].is_object().then(|| numbers(cluster["steps"][0]["what"].as_str().unwrap()))
+    };
+    assert_eq!(first_named(&[long(1), Node::new(2), Node::new(3), Node::new(4)]), Some(vec![5]));
+    assert_eq!(first_named(&[long(1), Node::new(2)]), Some(vec![3, 4, 5]));
+    assert_eq!(first_named(&[long(1), short(2), short(3), short(4)]), None);
+    assert_eq!(first_named(&[long(1), short(2)]), None);
 }
 
 /// NB-03, NB-04: a voter is an id and a directory.

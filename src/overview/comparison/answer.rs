@@ -85,6 +85,11 @@ impl Answer {
 /// What is right only when the voters are lost.
 const LOST: &str = "if none comes back";
 
+/// `voter 3`, or `voters 4 and 5`.
+fn voters_named(ids: &[NodeId]) -> String {
+    format!("{} {}", if ids.len() == 1 { "voter" } else { "voters" }, listed(ids))
+}
+
 /// A cluster, and what its copies are called.
 pub(super) struct Names<'a> {
     pub(super) comparison: &'a Comparison,
@@ -238,9 +243,8 @@ impl<'a> Names<'a> {
             None,
             match removed.as_slice() {
                 [] if !absent.is_empty() => format!(
-                    "The {count} copies agree and can elect a leader. There is no copy of {} {}.",
-                    if absent.len() == 1 { "voter" } else { "voters" },
-                    listed(&absent)
+                    "The {count} copies agree and can elect a leader. There is no copy of {}.",
+                    voters_named(&absent)
                 ),
                 [] => format!("The {count} copies agree. Start the nodes; nothing needs to be copied or wiped."),
                 all => format!(
@@ -447,7 +451,7 @@ impl<'a> Names<'a> {
                 format!("The {count} copies agree, but {voters}, and {needed} {need} needed to elect a leader."),
             ),
         };
-        Some(answer.steps(self.votes()))
+        Some(answer.steps(self.ask_for_absent()).steps(self.votes()))
     }
 
     /// How to get a majority.
@@ -544,11 +548,12 @@ impl<'a> Names<'a> {
     fn first(&self, AtStake { from, to, holders, without, empty, first }: &AtStake) -> Answer {
         let (holder, nodes) = (listed(holders), if holders.len() == 1 { "node" } else { "nodes" });
         let are = if without.len() > first.len() { "missing on most voters" } else { "on no other voter" };
-        let words = format!("Start {nodes} {holder} first: offsets {from} to {to} are {are}.");
+        let here = if self.cluster.unseen.is_some() { " here" } else { "" };
+        let words = format!("Start {nodes} {holder} first: offsets {from} to {to} are {are}{here}.");
         let why =
             format!("nodes {} could elect a leader without these records, and they would be lost", listed(without));
-        let answer =
-            Answer::new(Severity::Error, words).repairs(&self.truncated(without)).why(why).step(self.save_all());
+        let answer = Answer::new(Severity::Error, words).repairs(&self.truncated(without)).why(why);
+        let answer = answer.steps(self.ask_for_absent()).step(self.save_all());
         // Checked with Kafka 4.4.0: an empty voter gives its vote to the one with the records.
         let answer = answer.step(format!("start nodes {}", listed(first)));
         let rest: Vec<_> = self.cluster.election.voters.iter().filter(|id| !first.contains(id)).collect();
@@ -562,17 +567,27 @@ impl<'a> Names<'a> {
         ))
     }
 
+    /// A plan that uses the vote of a wiped node can lose committed records that only absent voters still have.
+    fn ask_for_absent(&self) -> Option<Step> {
+        let absent = voters_named(&self.cluster.unseen.as_ref()?.absent);
+        let what = format!(
+            "compare again with {absent} if you can: the steps below may lose committed records that are only there"
+        );
+        Some(Step { when: None, what })
+    }
+
     /// What the voters that are not here may have.
     fn unseen(&self, Unseen { absent, short }: &Unseen) -> Answer {
         let Election { here, needed, .. } = &self.cluster.election;
         let able = here.iter().filter(|id| !short.contains(id)).count().saturating_add(absent.len());
+        let (they, them) = if absent.len() == 1 { ("it", "it") } else { ("they", "them") };
         let when = match able < *needed {
-            true => "after it: without them there is no majority",
+            true => "last: without them there is no majority",
             false => "when the others have a leader",
         };
         let nodes = if short.len() == 1 { "node" } else { "nodes" };
-        let (absent, short) = (listed(absent), format!("{nodes} {}", listed(short)));
-        let words = format!("Start voter {absent} as well, before {short}: it may have records that no copy here has.");
+        let (absent, short) = (voters_named(absent), format!("{nodes} {}", listed(short)));
+        let words = format!("Start {absent} as well, before {short}: {they} may have records that no copy here has.");
         let folders: Vec<usize> = self.members().map(|member| member.copy).filter(|copy| self.has_log(*copy)).collect();
         let save = (!folders.is_empty())
             .then(|| Step { when: None, what: format!("save a copy of {}", self.folders(&folders)) });
@@ -582,7 +597,7 @@ impl<'a> Names<'a> {
                 "the log of {short} is gone or damaged, so the nodes here could elect a leader that lacks committed \
                  records"
             ))
-            .step(format!("compare with the copy of voter {absent}, or start it with the nodes whose logs are intact"))
+            .step(format!("compare again with {absent}, or start {them} with the nodes whose logs are intact"))
             .step(format!("start {short} {when}"))
     }
 
