@@ -216,6 +216,7 @@ pub const COMMANDS: &[&str] = &[
     "growth @",
     "verify @",
     "diff @ --from 4",
+    "diff @ --from last-healthy",
     "diff @ --from 8 --verbose --all",
     "diff @ --from 8 --risk",
     "diff @ --from 4 -o json",
