@@ -1,7 +1,6 @@
 use crate::activity::Kind;
 use crate::audit::{Check, Context, Rule, Violations};
 use crate::problem::{RuleCode, Severity};
-use crate::schema::Schemas;
 use crate::text::{ByteSize, Span};
 
 pub(super) const RULE: Rule = Rule {
@@ -33,7 +32,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let most = growth.types.iter().max_by_key(|(_, tally)| tally.bytes);
     let most = most.map_or_else(String::new, |(kind, tally)| {
         let name = match kind {
-            Kind::Metadata(key) => Schemas::builtin().metadata(*key).map(|s| s.name()),
+            Kind::Metadata(key) => context.log().schemas().metadata(*key).map(|s| s.name()),
             _ => None,
         };
         let share = tally.bytes as f64 * 100.0 / growth.bytes().max(1) as f64;
