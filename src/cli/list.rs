@@ -10,7 +10,7 @@ use crate::log::Origin;
 use crate::model::{Field, Kind, NoField, Query, Type, Value};
 use crate::page::{Page as Answered, Row as Line, wrapped};
 use crate::table::{Filter, FilterError, Table, count, select, sort};
-use crate::text::{Escaped, Thousands};
+use crate::text::{Escaped, Thousands, escape_sentence};
 use crate::tree::Secrets;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::error::ErrorKind;
@@ -160,7 +160,7 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
         }
         _ => return Ok(Outcome::of(state.problems())),
     };
-    writeln!(console.err, "kraftlens: {}", Escaped(&note))?;
+    writeln!(console.err, "kraftlens: {}", escape_sentence(&note))?;
     Ok(Outcome::of(state.problems()))
 }
 

@@ -16,7 +16,7 @@ use crate::problem::{Code, Severity, Step};
 use crate::text::{Utc, listed, shell_word};
 use serde::Serialize;
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The answer on the copies of one cluster.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -143,18 +143,22 @@ impl<'a> Names<'a> {
         below.unwrap_or(own).to_string_lossy().into_owned()
     }
 
-    /// The metadata directory of a copy, also where its log directory was given.
+    /// The metadata directory of a copy, quoted for a shell.
     fn folder(&self, at: usize) -> String {
+        shell_word(&self.metadata_directory(at).to_string_lossy()).into_owned()
+    }
+
+    /// The metadata directory of a copy, also where its log directory was given.
+    fn metadata_directory(&self, at: usize) -> PathBuf {
         let folder = self.states.get(at).and_then(|state| state.image().log().folder());
         let given = || Path::new(self.copy(at).map_or("", |copy| &copy.subject.path));
         let folder = folder.unwrap_or_else(given);
         // One that never started has none yet.
         let is_log_dir = self.copy(at).is_some_and(|copy| copy.last_offset.is_none_or(|last| last < 0));
-        let folder = match is_log_dir && !folder.ends_with("__cluster_metadata-0") {
+        match is_log_dir && !folder.ends_with("__cluster_metadata-0") {
             true => folder.join("__cluster_metadata-0"),
             false => folder.to_owned(),
-        };
-        shell_word(&folder.to_string_lossy()).into_owned()
+        }
     }
 
     fn folders(&self, copies: &[usize]) -> String {
@@ -343,7 +347,7 @@ impl<'a> Names<'a> {
         let others: Vec<usize> = self.members().map(|member| member.copy).filter(|copy| *copy != keep).collect();
         let directory = |copy: usize| self.copy(copy).and_then(|copy| copy.subject.directory_id);
         if others.iter().any(|other| directory(*other) != directory(keep)) {
-            let (folder, count) = (self.folder(keep), others.len().saturating_add(1));
+            let (folder, count) = (self.metadata_directory(keep), others.len().saturating_add(1));
             let words = format!(
                 "Node {node} has {count} metadata directories here, but Kafka accepts only one. {} is the newest.",
                 self.path(keep)
@@ -351,7 +355,7 @@ impl<'a> Names<'a> {
             let answer = Answer::new(Severity::Error, words)
                 .step(format!(
                     "make sure that metadata.log.dir points to {}",
-                    folder.trim_end_matches("/__cluster_metadata-0")
+                    shell_word(folder.to_string_lossy().trim_end_matches("/__cluster_metadata-0"))
                 ))
                 .step(format!("move {} out of the log directory, and nothing else", self.folders(&others)));
             return Some(answer);

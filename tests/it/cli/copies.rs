@@ -211,3 +211,14 @@ fn relative_times_count_from_the_copy_that_is_read() {
         assert_eq!((ran.status, ran.out.matches("topic-deleted").count()), (0, deletions), "{from}: {}", ran.err);
     }
 }
+
+#[test]
+fn the_log_directory_to_keep_is_named_when_it_needs_quotes_too() {
+    for (name, quote) in [("plain", ""), ("with space", "'")] {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join(name);
+        copy(&case("NB-11-two-metadata-folders-in-one-node"), &path);
+        let page = kraftlens(["compare", arg(&path)]).out;
+        assert!(page.contains(&format!(" {quote}{}/node-1/disk-b{quote}\n", path.display())), "{page}");
+    }
+}
