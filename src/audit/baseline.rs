@@ -1,6 +1,7 @@
 //! Problems that were accepted, so that an audit shows only what is new.
 
 use super::Audit;
+use crate::image::State;
 use crate::problem::{Problem, Problems};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -57,7 +58,7 @@ impl Baseline {
     fn add(&mut self, audit: &Audit) {
         for problem in audit.read.kept() {
             let accepted = self.0.entry(problem.code.to_string()).or_default();
-            accepted.objects.insert(spot(problem));
+            accepted.objects.insert(spot(problem, &audit.state));
         }
         for (code, _, count) in audit.read.counts() {
             let accepted = self.0.entry(code.to_string()).or_default();
@@ -115,7 +116,7 @@ impl Baseline {
     }
 
     /// Removes the accepted read problems and returns their number.
-    pub(super) fn take_from(&self, problems: &mut Problems) -> u64 {
+    pub(super) fn take_from(&self, problems: &mut Problems, state: &State) -> u64 {
         if self.0.is_empty() {
             return 0;
         }
@@ -129,16 +130,21 @@ impl Baseline {
             if all {
                 problems.retain_codes(|code| code.as_str() != id);
             }
-            let is_known = |problem: &Problem| problem.code.as_str() == id && accepted.objects.contains(&spot(problem));
+            let is_known =
+                |problem: &Problem| problem.code.as_str() == id && accepted.objects.contains(&spot(problem, state));
             problems.retain(|problem| !is_known(problem));
         }
         before.saturating_sub(total(problems))
     }
 }
 
-/// The location of a read problem, without the directory so that it matches on other machines.
-fn spot(problem: &Problem) -> String {
+/// The location of a read problem, without the directory so that it matches on other machines. The same damage on
+/// another node is a new problem.
+fn spot(problem: &Problem, state: &State) -> String {
     let mut place = problem.place.clone();
     place.file = place.file.and_then(|file| Some(std::path::Path::new(file.file_name()?).into()));
-    place.to_string()
+    match state.image().log().side_files().meta_properties.as_ref().and_then(|identity| identity.node_id) {
+        Some(node) if problem.code.is_damage() => format!("node {node}, {place}"),
+        _ => place.to_string(),
+    }
 }

@@ -63,10 +63,10 @@ impl Parameters {
     }
 
     /// Filters read problems by code and baseline. Returns the rest, and the number that the baseline accepted.
-    pub(super) fn accept(&self, read: &Problems) -> (Problems, u64) {
+    pub(super) fn accept(&self, read: &Problems, state: &State) -> (Problems, u64) {
         let mut left = read.clone();
         left.retain_codes(|code| self.wants(code));
-        let accepted = self.baseline.take_from(&mut left);
+        let accepted = self.baseline.take_from(&mut left, state);
         (left, accepted)
     }
 }

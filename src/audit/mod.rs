@@ -143,7 +143,7 @@ impl Audit {
     /// Adds the new problems found by another read of the same files.
     pub fn add(&mut self, problems: Problems, parameters: &Parameters) {
         let new = problems.beyond(self.state.problems());
-        let (wanted, accepted) = parameters.accept(&new);
+        let (wanted, accepted) = parameters.accept(&new, &self.state);
         self.read.extend(wanted);
         self.accepted = self.accepted.saturating_add(accepted);
         self.state.add_problems(new);
@@ -151,7 +151,7 @@ impl Audit {
 
     /// Adds problems found outside the log, filtered by `parameters`.
     pub fn add_beside(&mut self, problems: &Problems, parameters: &Parameters) {
-        let (wanted, accepted) = parameters.accept(problems);
+        let (wanted, accepted) = parameters.accept(problems, &self.state);
         self.read.extend(wanted);
         self.accepted = self.accepted.saturating_add(accepted);
     }
@@ -327,7 +327,7 @@ impl<'a> Reading<'a> {
             None => (&state, state.image().provenance().time),
         };
         let (ruled, accepted) = judge((judged, now), watchers, wanted, parameters);
-        let (read, passed) = parameters.accept(state.problems());
+        let (read, passed) = parameters.accept(state.problems(), &state);
         Audit {
             state,
             start: None,
