@@ -13,10 +13,10 @@ use super::unread::closed_words;
 use crate::audit::is_of_copy;
 use crate::diagnosis::{Cause, first_problem, judge_files};
 use crate::error::Result;
-use crate::log::metadata_folders;
+use crate::log::{metadata_folders, nodes_without_log};
 use crate::problem::{Problem, Severity};
 use crate::text::Escaped;
-use crate::verify::{Report, prove, verify};
+use crate::verify::{Report, Role, prove, verify};
 use clap::{Args, ValueEnum};
 use report::Document;
 use std::path::{Path, PathBuf};
@@ -66,7 +66,8 @@ struct Verified {
 
 pub(crate) fn run(args: &VerifyArgs, common: &Common, console: &mut Console<'_>) -> Answer {
     let found = metadata_folders(&args.path, &common.options());
-    let folders = match found {
+    let without = found.as_ref().map_or_else(|_| Vec::new(), |found| nodes_without_log(&args.path, &found.folders));
+    let mut folders = match found {
         Ok(found) if found.folders.len() > 1 => {
             closed_words(&found.closed).into_iter().for_each(|words| common.note(words));
             let mut folders = found.folders;
@@ -83,6 +84,7 @@ pub(crate) fn run(args: &VerifyArgs, common: &Common, console: &mut Console<'_>)
         // Any error is reported when the path is opened.
         _ => vec![args.path.clone()],
     };
+    folders.extend(without.into_iter().take(MOST).map(|(log_dir, _)| log_dir));
     let mut outcome = Outcome { is_judged: true, is_told: args.format == VerifyFormat::Text, ..Outcome::default() };
     let mut all = Vec::new();
     for path in &folders {
@@ -95,13 +97,17 @@ pub(crate) fn run(args: &VerifyArgs, common: &Common, console: &mut Console<'_>)
             Err(error) => return Err(error.into()),
         }
     }
-    let worst = |verified: &Verified| verified.problems.iter().map(|problem| problem.severity).max();
+    let worst = |Verified { report, problems, .. }: &Verified| {
+        problems.iter().map(|problem| problem.severity).chain(is_empty(report).then_some(Severity::Warning)).max()
+    };
+    outcome.negative = all.iter().filter_map(worst).any(|severity| args.fail_on.counts(severity));
     all.sort_by_key(|verified| std::cmp::Reverse(worst(verified)));
-    for Verified { report, problems, other, .. } in &all {
-        let other = other.iter().map(|cause| &cause.problem).filter(|p| p.severity == Severity::Error && is_of_copy(p));
+    for Verified { report, other, .. } in &all {
+        let mut other =
+            other.iter().map(|cause| &cause.problem).filter(|p| p.severity == Severity::Error && is_of_copy(p));
         outcome.problems.extend(report.problems.clone());
-        outcome.negative |= args.fail_on.any(&report.problems)
-            || problems.iter().chain(other).any(|problem| args.fail_on.counts(problem.severity));
+        outcome.negative |=
+            args.fail_on.any(&report.problems) || other.any(|problem| args.fail_on.counts(problem.severity));
     }
     if args.format == VerifyFormat::Json {
         json::print(&Document::of(&all), console)?;
@@ -125,6 +131,11 @@ pub(crate) fn run(args: &VerifyArgs, common: &Common, console: &mut Console<'_>)
         console.show(&page::page(report, problems, other.as_ref()))?;
     }
     Ok(outcome)
+}
+
+/// Whether a node's directory has neither a log nor a snapshot. Nothing is damaged, but it is no good as a backup.
+fn is_empty(report: &Report) -> bool {
+    report.folder.is_some() && report.totals().batches == 0 && report.files.iter().all(|file| file.role != Role::Used)
 }
 
 fn check(path: &Path, common: &Common) -> Result<Verified> {
