@@ -145,9 +145,10 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
             report_more_problems(state.problems(), console);
             return Ok(Outcome::of(state.problems()));
         }
-        Kind::Problem => {
+        Kind::Problem if state.problems().kept().is_empty() => {
+            let read = state.image().log().path().display();
             let command = common.hint(&["audit", &args.path.to_string_lossy()]);
-            format!("nothing is wrong with the files; `{command}` checks the cluster")
+            format!("nothing is wrong with the files of {read}; `{command}` checks the cluster")
         }
         Kind::Topic | Kind::Partition if is_down && asks_offline => {
             "all brokers are down, as after a shutdown, so every partition is offline; --at last-healthy shows an \
