@@ -10,6 +10,7 @@
 mod checkpoints;
 mod election;
 mod fork;
+mod header;
 mod lineage;
 mod overlap;
 
@@ -18,6 +19,7 @@ pub use checkpoints::Unequal;
 pub use election::Election;
 use election::Votes;
 pub use fork::{Fork, Reading};
+pub use header::WrongHeader;
 pub use lineage::{Namesakes, Relation};
 pub use overlap::{Difference, Overlap};
 
@@ -64,6 +66,8 @@ pub struct Cluster {
     pub at_stake: Option<AtStake>,
     /// Voters whose copies are missing here, and may have committed records that those here lack.
     pub unseen: Option<Unseen>,
+    /// At most one for each copy.
+    pub wrong_headers: Vec<WrongHeader>,
     /// Whether the copies are enough to elect a leader.
     pub election: Election,
     /// The voter lists of a static quorum, each with the copies that have it. Empty if all agree.
@@ -136,7 +140,7 @@ pub struct AtStake {
     pub first: Vec<NodeId>,
 }
 
-/// The voters here could elect a leader, but too few have an intact log to guarantee all committed records.
+/// Too few of the voters here have an intact log to be sure that they have all committed records, if there are any.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -188,6 +192,9 @@ struct Copy<'a> {
     errors: u64,
     /// Warnings about damage, including in the files next to the log.
     warnings: u64,
+    /// The batches that may have a wrong header, and the first that has.
+    suspects: Vec<usize>,
+    wrong_header: Option<WrongHeader>,
 }
 
 impl<'a> Copy<'a> {
@@ -210,9 +217,12 @@ impl<'a> Copy<'a> {
             }
             whole = Some(batch.header().next_offset());
         }
+        let beside = check_epochs(state);
         Self {
             state,
             log,
+            suspects: header::suspects(state, &beside),
+            wrong_header: None,
             start: trusted().find(crate::log::Batch::counts).map(|batch| batch.header().base_offset),
             end,
             kept: whole.map_or(end, |whole| whole.max(of_checkpoint).min(end)),
@@ -229,7 +239,6 @@ impl<'a> Copy<'a> {
                 })
                 .fold(0, |sum, (.., n)| sum.saturating_add(n)),
             warnings: {
-                let beside = check_epochs(state);
                 let all = state.problems().counts().chain(beside.counts());
                 let warnings = all.filter(|(code, severity, _)| *severity == Severity::Warning && code.is_damage());
                 warnings.fold(0, |sum, (.., n)| sum.saturating_add(n))
@@ -309,7 +318,11 @@ pub fn parting(left: &Log, right: &Log) -> Option<Offset> {
 /// everything else.
 pub fn compare<'o>(states: &[State], options: impl Into<Option<&'o Options>>) -> Comparison {
     let options = options.into();
-    let copies: Vec<Copy<'_>> = states.iter().map(Copy::of).collect();
+    let mut copies: Vec<Copy<'_>> = states.iter().map(Copy::of).collect();
+    let wrong: Vec<_> = (0..copies.len()).map(|copy| WrongHeader::of(copy, &copies)).collect();
+    for (copy, wrong) in copies.iter_mut().zip(wrong).filter(|(_, wrong)| wrong.is_some()) {
+        (copy.errors, copy.wrong_header) = (copy.errors.max(1), wrong);
+    }
     let groups: Vec<Vec<usize>> = lineage::group(&copies).iter().flat_map(|of| apart(of, &copies)).collect();
     let mut same_directory = Vec::new();
     for (at, copy) in copies.iter().enumerate() {
@@ -435,6 +448,7 @@ fn cluster(members: &[usize], copies: &[Copy<'_>], options: Option<&Options>) ->
         best,
         at_stake,
         unseen,
+        wrong_headers: members.iter().filter_map(|at| copy(*at)?.wrong_header.clone()).collect(),
         election,
         voter_lists: election::voter_lists(members, copies),
     })
@@ -648,7 +662,8 @@ fn at_stake(keep: usize, histories: &[History], copies: &[Copy<'_>]) -> Option<A
 /// Checks whether committed records may exist only on absent voters. Any majority includes a voter that has them,
 /// unless a log was lost since.
 fn unseen(election: &Election, members: &[usize], copies: &[Copy<'_>]) -> Option<Unseen> {
-    let absent: Vec<NodeId> = election.voters.iter().filter(|id| !election.here.contains(id)).copied().collect();
+    let is_here = |id| election.here.contains(id) || election.swapped.contains(id);
+    let absent: Vec<NodeId> = election.voters.iter().filter(|id| !is_here(id)).copied().collect();
     let all = members.iter().filter_map(|at| copies.get(*at));
     let whole: BTreeSet<NodeId> =
         all.filter(|copy| copy.end > Offset(0) && copy.kept == copy.end).filter_map(Copy::node).collect();

@@ -197,6 +197,9 @@ impl<'a> Names<'a> {
     pub(super) fn answer(&self, is_partial: bool) -> Answer {
         let copies: Vec<usize> = self.members().map(|member| member.copy).collect();
         let count = copies.len();
+        if let Some(answer) = self.wrong_headers() {
+            return answer;
+        }
         if let Some(fork) = self.cluster.forks.iter().find(|fork| fork.reading == "split-brain") {
             return self.split(fork);
         }
@@ -516,8 +519,11 @@ impl<'a> Names<'a> {
     }
 
     fn swapped(&self) -> Step {
-        let nodes = listed(&self.cluster.election.swapped);
-        Step { when: None, what: format!("the disks of nodes {nodes} are in the wrong machines: put them back") }
+        let what = match self.cluster.election.swapped.as_slice() {
+            [node] => format!("the disk of node {node} is in the wrong machine: put it back"),
+            nodes => format!("the disks of nodes {} are in the wrong machines: put them back", listed(nodes)),
+        };
+        Step { when: None, what }
     }
 
     /// How a node gets its vote back whose disk is not that of the voter.
@@ -575,7 +581,7 @@ impl<'a> Names<'a> {
     fn ask_for_absent(&self) -> Option<Step> {
         let absent = voters_named(&self.cluster.unseen.as_ref()?.absent);
         let what = format!(
-            "compare again with {absent} if you can: the steps below may lose committed records that are only there"
+            "compare again with the original logs of {absent} if you can: the steps below may lose committed records that are only there"
         );
         Some(Step { when: None, what })
     }

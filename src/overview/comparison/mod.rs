@@ -9,7 +9,7 @@ pub(crate) use page::{namesakes, page};
 use super::Subject;
 use crate::compare::{
     self, AtStake, Best, Cluster, Committed, Election, Fork, History, Namesakes, Reading, Unequal, Unseen, Verdict,
-    changes_from,
+    WrongHeader, changes_from,
 };
 use crate::error::Place;
 use crate::ids::{Epoch, NodeId, Offset, Timestamp};
@@ -87,6 +87,7 @@ pub(crate) struct ClusterReport {
     /// Records that are lost unless the right nodes start first.
     pub(crate) at_stake: Option<AtStake>,
     pub(crate) unseen: Option<Unseen>,
+    pub(crate) wrong_headers: Vec<WrongHeader>,
 }
 
 #[derive(Debug, Serialize)]
@@ -307,6 +308,7 @@ impl Copies<'_> {
             best: BestReport { copy, equals, is_tie, why, reasons },
             at_stake: cluster.at_stake.clone(),
             unseen: cluster.unseen.clone(),
+            wrong_headers: cluster.wrong_headers.clone(),
         }
     }
 

@@ -131,7 +131,13 @@ impl Names<'_> {
             None | Some(-1) => "never started".to_owned(),
             Some(last) => format!("up to offset {last}"),
         };
-        if let Some((own, other, from)) = fork {
+        if !self.cluster.wrong_headers.is_empty() {
+            // Forks and distances are only symptoms.
+            if let Some(wrong) = self.cluster.wrong_headers.iter().find(|wrong| wrong.copy == member.copy) {
+                return Row::new(self.name(member.copy), format!("damaged at offset {}", wrong.offset))
+                    .toned(Tone::Bad);
+            }
+        } else if let Some((own, other, from)) = fork {
             let wins = if own.epoch > other.epoch { ", newer: it would win an election" } else { "" };
             let count = own.last_offset.saturating_sub(from).saturating_add(1);
             let records = counted(count, "record", "records");
@@ -175,7 +181,7 @@ impl Names<'_> {
     /// How it is known.
     fn reasons(&self) -> Vec<Row> {
         let has_log = |member: &MemberReport| self.copy(member.copy).is_some_and(|copy| copy.last_offset >= Some(0));
-        if !self.members().any(has_log) {
+        if !self.members().any(has_log) || !self.cluster.wrong_headers.is_empty() {
             return Vec::new();
         }
         let mut rows: Vec<Row> =

@@ -222,3 +222,71 @@ fn the_log_directory_to_keep_is_named_when_it_needs_quotes_too() {
         assert!(page.contains(&format!(" {quote}{}/node-1/disk-b{quote}\n", path.display())), "{page}");
     }
 }
+
+const SEGMENT: &str = "__cluster_metadata-0/00000000000000000000.log";
+
+fn overwrite(file: &Path, at: usize, with: &[u8]) {
+    let mut bytes = std::fs::read(file).unwrap();
+    bytes[at..at + with.len()].copy_from_slice(with);
+    std::fs::write(file, bytes).unwrap();
+}
+
+/// The last batch of node 3002 begins at byte 17691, an earlier one at 15871. Node 3001 has both.
+#[test]
+fn the_advised_command_restores_a_damaged_offset_or_epoch() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("two words");
+    copy(&samples().join("kafka-4.4.0-dynamic"), &path);
+    let file = path.join("controller-3002").join(SEGMENT);
+    let intact = std::fs::read(&file).unwrap();
+    let compared = || json(&kraftlens(["compare", arg(&path), "-o", "json"]))["clusters"][0].clone();
+    for at in [15871, 17691].into_iter().flat_map(|batch| [batch + 4, batch + 12]) {
+        for wrong in [b"XXXX", &[0; 4]] {
+            overwrite(&file, at, wrong);
+            let cluster = compared();
+            assert_ne!(cluster["best"]["copy"], cluster["wrongHeaders"][0]["copy"]);
+            let command = cluster["steps"][1]["what"].as_str().unwrap().split('`').nth(1).unwrap();
+            std::process::Command::new("sh").args(["-c", command]).output().unwrap();
+            assert!(std::fs::read(&file).unwrap() == intact, "byte {at}: {command}");
+        }
+    }
+    // The records are damaged as well.
+    overwrite(&file, 15871 + 12, b"XXXX");
+    overwrite(&file, 16000, b"XXXX");
+    assert_eq!(compared()["wrongHeaders"], serde_json::json!([]));
+}
+
+#[test]
+fn a_backup_without_its_log_is_not_good() {
+    let folder = tempfile::tempdir().unwrap();
+    copy(&samples().join("kafka-4.4.0-dynamic"), folder.path());
+    let node = folder.path().join("controller-3001");
+    let verified = || [folder.path(), &node].map(|path| kraftlens(["verify", arg(path)]).status);
+    assert_eq!(verified(), [0, 0]);
+    std::fs::remove_dir_all(node.join("__cluster_metadata-0")).unwrap();
+    assert_eq!(verified(), [1, 1]);
+}
+
+#[test]
+fn a_baseline_accepts_damage_only_on_the_node_that_had_it() {
+    let folder = tempfile::tempdir().unwrap();
+    copy(&samples().join("kafka-4.4.0-dynamic"), folder.path());
+    let [one, other, baseline] =
+        ["controller-3001", "controller-3002", "baseline"].map(|name| folder.path().join(name));
+    for node in [&one, &other] {
+        overwrite(&node.join(SEGMENT), 16000, b"XXXX");
+    }
+    kraftlens(["audit", arg(&one), "--write-baseline", arg(&baseline)]);
+    assert_eq!([one, other].map(|node| kraftlens(["audit", arg(&node), "--baseline", arg(&baseline)]).status), [0, 1]);
+}
+
+#[test]
+fn a_disk_in_the_wrong_machine_is_not_absent() {
+    let folder = tempfile::tempdir().unwrap();
+    copy(&case("KF-09-disks-in-the-wrong-machines"), folder.path());
+    let [wiped, five, six] = [4, 5, 6].map(|id| folder.path().join(format!("controller-{id}")));
+    std::fs::remove_dir_all(wiped.join("__cluster_metadata-0")).unwrap();
+    let absent = |ran| json(&ran)["clusters"][0]["unseen"]["absent"].clone();
+    assert_eq!(absent(kraftlens(["compare", arg(&wiped), arg(&five), arg(&six), "-o", "json"])), Value::Null);
+    assert_eq!(absent(kraftlens(["compare", arg(&wiped), arg(&five), "-o", "json"])), serde_json::json!([5]));
+}

@@ -2,15 +2,38 @@
 //! whole.
 
 use super::{Answer, Names};
-use crate::compare::changes_from;
+use crate::compare::{WrongHeader, changes_from};
 use crate::diagnosis::cut_before;
 use crate::ids::{NodeId, Offset};
 use crate::image::State;
 use crate::problem::{Code, Problem, Severity, Step};
-use crate::text::listed;
+use crate::text::{listed, shell_word};
 use crate::verify::{self, Does, hindrances};
 
 impl<'a> Names<'a> {
+    /// Batches whose offset or epoch can be restored from another copy. Nothing else can be judged before that.
+    pub(super) fn wrong_headers(&self) -> Option<Answer> {
+        let all = Some(&self.cluster.wrong_headers).filter(|all| !all.is_empty())?;
+        let copies: Vec<usize> = all.iter().map(|wrong| wrong.copy).collect();
+        let words =
+            format!("Do not start any node yet: a batch on {} has a damaged offset or epoch.", self.names(&copies));
+        let repair = |WrongHeader { offset, file, position, intact_file, intact_position, .. }: &WrongHeader| {
+            let files = [format!("if={intact_file}"), format!("of={file}")];
+            let ([from, to], count) = (files.each_ref().map(|file| shell_word(file)), WrongHeader::LENGTH);
+            // The output file comes last, so that half of this command writes to no log.
+            let what = format!(
+                "restore the header at offset {offset} from an intact copy: `dd conv=notrunc bs=1 count={count} \
+                 skip={intact_position} seek={position} {from} {to}`"
+            );
+            Step { when: None, what }
+        };
+        let answer = Answer::new(Severity::Error, words).repairs(&copies);
+        let answer = answer
+            .why("the CRC does not cover them, so this log could win an election and replace the others".to_owned());
+        let answer = answer.step(format!("save a copy of {}", self.folders(&copies)));
+        Some(answer.steps(all.iter().map(repair)).step("run this comparison again"))
+    }
+
     /// Changes that only damaged logs have, while the intact voters are no majority: they may have been committed.
     pub(super) fn only_in_damaged(&self) -> Option<Answer> {
         let log = |copy: usize| self.states.get(copy).map(|state| state.image().log());
@@ -95,6 +118,7 @@ impl<'a> Names<'a> {
             .repairs(damaged)
             .step(save)
             .step(self.joined())
+            .step("stop if carve leaves out offsets after the newest snapshot: they must come from another node or a backup")
             .step(format!("put that log in place of the *.log files in {folders} before any node starts"))
             .step("run this comparison again to see which node must start first");
         match last.filter(|last| *last >= kept.0) {
