@@ -13,7 +13,7 @@ use super::unread::closed_words;
 use crate::audit::is_of_copy;
 use crate::diagnosis::{Cause, first_problem, judge_files};
 use crate::error::Result;
-use crate::log::{metadata_folders, nodes_without_log};
+use crate::log::{Log, metadata_folders, nodes_without_log};
 use crate::problem::{Problem, Severity};
 use crate::text::Escaped;
 use crate::verify::{Report, Role, prove, verify};
@@ -84,7 +84,9 @@ pub(crate) fn run(args: &VerifyArgs, common: &Common, console: &mut Console<'_>)
         // Any error is reported when the path is opened.
         _ => vec![args.path.clone()],
     };
-    folders.extend(without.into_iter().take(MOST).map(|(log_dir, _)| log_dir));
+    let without = without.into_iter().take(MOST).map(|(log_dir, _)| log_dir);
+    // A broker in ZooKeeper mode never had a metadata log, and its directory does not open.
+    folders.extend(without.filter(|log_dir| Log::open(log_dir, &common.options()).is_ok()));
     let mut outcome = Outcome { is_judged: true, is_told: args.format == VerifyFormat::Text, ..Outcome::default() };
     let mut all = Vec::new();
     for path in &folders {

@@ -21,9 +21,10 @@ pub(super) fn page(report: &Report, problems: &[Problem], other: Option<&Cause>)
     let symptoms = shown.iter().filter(|problem| problem.severity > Severity::Info).count();
     let below = if symptoms > causes { format!(", with {symptoms} symptoms below") } else { String::new() };
     match (causes, totals.files) {
-        (0, _) if super::is_empty(report) => {
-            page.line("There is no metadata here: this node never started, or its log is gone.", Tone::Notice)
-        }
+        (0, _) if super::is_empty(report) => page.line(
+            "There is no metadata log here. It is on another disk or gone, or the node never started.",
+            Tone::Notice,
+        ),
         (0, 1) => page.line("The file is intact.", Tone::Heading),
         (0, _) => page.line(format!("All {files} are intact."), Tone::Heading),
         _ => {

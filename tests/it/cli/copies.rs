@@ -265,6 +265,8 @@ fn a_backup_without_its_log_is_not_good() {
     assert_eq!(verified(), [0, 0]);
     std::fs::remove_dir_all(node.join("__cluster_metadata-0")).unwrap();
     assert_eq!(verified(), [1, 1]);
+    std::fs::write(node.join("meta.properties"), "version=0\nbroker.id=7\n").unwrap();
+    assert_eq!(verified()[0], 0, "a broker in ZooKeeper mode");
 }
 
 #[test]
