@@ -146,6 +146,12 @@ pub fn verify(path: &Path, options: &Options, watch: &mut dyn FnMut(Progress)) -
         Report { folder: log.folder().map(Into::into), problems: state.problems().clone(), ..Report::default() };
     if let Some(empty) = check_filled(&log) {
         report.problems.push(empty);
+    } else if log.files().is_empty() && log.passed_over().is_empty() && report.problems.worst() <= Some(Severity::Info)
+    {
+        // A new node looks the same, but as a backup this is worthless.
+        let problem = Problem::new(Code::EmptyLog, Place::default(), "there is no metadata log here");
+        let step = "look in the node's other log directories; if its log is gone, start the other voters first";
+        report.problems.push(problem.severity(Severity::Warning).step(step));
     }
     let mut walk = Walk::default();
     check_files(&log, &Role::Used, &mut walk, &mut report, &mut progress);

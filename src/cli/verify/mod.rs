@@ -14,9 +14,9 @@ use crate::audit::is_of_copy;
 use crate::diagnosis::{Cause, first_problem, judge_files};
 use crate::error::Result;
 use crate::log::{Log, metadata_folders, nodes_without_log};
-use crate::problem::{Problem, Severity};
+use crate::problem::{Code, Problem, Severity};
 use crate::text::Escaped;
-use crate::verify::{Report, Role, prove, verify};
+use crate::verify::{Report, prove, verify};
 use clap::{Args, ValueEnum};
 use report::Document;
 use std::path::{Path, PathBuf};
@@ -99,17 +99,13 @@ pub(crate) fn run(args: &VerifyArgs, common: &Common, console: &mut Console<'_>)
             Err(error) => return Err(error.into()),
         }
     }
-    let worst = |Verified { report, problems, .. }: &Verified| {
-        problems.iter().map(|problem| problem.severity).chain(is_empty(report).then_some(Severity::Warning)).max()
-    };
-    outcome.negative = all.iter().filter_map(worst).any(|severity| args.fail_on.counts(severity));
+    let worst = |verified: &Verified| verified.problems.iter().map(|problem| problem.severity).max();
     all.sort_by_key(|verified| std::cmp::Reverse(worst(verified)));
-    for Verified { report, other, .. } in &all {
-        let mut other =
-            other.iter().map(|cause| &cause.problem).filter(|p| p.severity == Severity::Error && is_of_copy(p));
+    for Verified { report, problems, other, .. } in &all {
+        let other = other.iter().map(|cause| &cause.problem).filter(|p| p.severity == Severity::Error && is_of_copy(p));
         outcome.problems.extend(report.problems.clone());
-        outcome.negative |=
-            args.fail_on.any(&report.problems) || other.any(|problem| args.fail_on.counts(problem.severity));
+        outcome.negative |= args.fail_on.any(&report.problems)
+            || problems.iter().chain(other).any(|problem| args.fail_on.counts(problem.severity));
     }
     if args.format == VerifyFormat::Json {
         json::print(&Document::of(&all), console)?;
@@ -135,11 +131,6 @@ pub(crate) fn run(args: &VerifyArgs, common: &Common, console: &mut Console<'_>)
     Ok(outcome)
 }
 
-/// Whether a node's directory has neither a log nor a snapshot. Nothing is damaged, but it is no good as a backup.
-fn is_empty(report: &Report) -> bool {
-    report.folder.is_some() && report.totals().batches == 0 && report.files.iter().all(|file| file.role != Role::Used)
-}
-
 fn check(path: &Path, common: &Common) -> Result<Verified> {
     let mut progress = Progress::new("verifying");
     let report = verify(path, &common.options(), &mut |p| progress.at(p.done, p.of));
@@ -152,7 +143,7 @@ fn check(path: &Path, common: &Common) -> Result<Verified> {
     let state = report.state.take();
     let problems = state.as_ref().map_or_else(Vec::new, |state| judge_files(&report.problems, state.image()));
     let log = state.map(|state| state.image().log().clone());
-    let is_sound = problems.iter().all(|problem| problem.severity == Severity::Info);
+    let is_sound = problems.iter().all(|problem| problem.severity == Severity::Info || problem.code == Code::EmptyLog);
     let other = log.filter(|_| is_sound).and_then(|log| first_problem(&log));
     Ok(Verified { path: path.to_owned(), report, problems, other })
 }

@@ -21,10 +21,6 @@ pub(super) fn page(report: &Report, problems: &[Problem], other: Option<&Cause>)
     let symptoms = shown.iter().filter(|problem| problem.severity > Severity::Info).count();
     let below = if symptoms > causes { format!(", with {symptoms} symptoms below") } else { String::new() };
     match (causes, totals.files) {
-        (0, _) if super::is_empty(report) => page.line(
-            "There is no metadata log here. It is on another disk or gone, or the node never started.",
-            Tone::Notice,
-        ),
         (0, 1) => page.line("The file is intact.", Tone::Heading),
         (0, _) => page.line(format!("All {files} are intact."), Tone::Heading),
         _ => {
@@ -105,7 +101,7 @@ fn checked(report: &Report) -> Vec<Row> {
     let parts: Vec<String> = parts.map(|(count, one, many)| counted(Thousands(count), one, many)).collect();
     let mut rows = vec![Row::new("checked", parts.join(", "))];
     rows.extend(report.at_start.iter().map(|step| Row::new("at start", format!("Kafka {}", step.words))));
-    if report.at_start.is_empty() && report.folder.is_some() && !super::is_empty(report) {
+    if report.at_start.is_empty() && report.folder.is_some() && totals.batches > 0 {
         let has_identity = report.files.iter().any(|file| file.path.ends_with("meta.properties"));
         let needs = if has_identity { "" } else { ", but only with meta.properties, which is not here" };
         rows.push(Row::new("at start", format!("Kafka loads everything{needs}")));
