@@ -38,14 +38,16 @@ impl WrongHeader {
             let mut others = all.iter().filter_map(|other| {
                 other.log.batch_with(offset).filter(|intact| !other.suspects.contains(&intact.index()))
             });
+            let is_same = |a: &Batch<'_>, b: &Batch<'_>| a.bytes().get(Self::LENGTH..) == b.bytes().get(Self::LENGTH..);
             let intact = others.find(|intact| {
                 intact.bytes() != batch.bytes()
-                    && intact.bytes().get(Self::LENGTH..) == batch.bytes().get(Self::LENGTH..)
+                    && is_same(intact, &batch)
                     // If the log continued from the wrong header, the histories really differ.
                     && after.is_none_or(|after| {
                         let right = intact.log().batch_with(intact.header().next_offset());
-                        after.header().base_offset == intact.header().next_offset()
-                            && right.is_none_or(|right| right.header().epoch == after.header().epoch)
+                        let follows = after.header().base_offset == intact.header().next_offset()
+                            && right.is_none_or(|right| right.header().epoch == after.header().epoch);
+                        follows || right.is_some_and(|right| is_same(&right, &after))
                     })
             })?;
             let file = |batch: &Batch<'_>| batch.file().path().to_string_lossy().into_owned();

@@ -240,16 +240,31 @@ fn the_advised_command_restores_a_damaged_offset_or_epoch() {
     let file = path.join("controller-3002").join(SEGMENT);
     let intact = std::fs::read(&file).unwrap();
     let compared = || json(&kraftlens(["compare", arg(&path), "-o", "json"]))["clusters"][0].clone();
+    let repair = || {
+        let cluster = compared();
+        assert_ne!(cluster["best"]["copy"], cluster["wrongHeaders"][0]["copy"]);
+        let command = cluster["steps"][1]["what"].as_str().unwrap().split('`').nth(1).unwrap();
+        std::process::Command::new("sh").args(["-c", command]).output().unwrap();
+    };
     for at in [15871, 17691].into_iter().flat_map(|batch| [batch + 4, batch + 12]) {
         for wrong in [b"XXXX", &[0; 4]] {
             overwrite(&file, at, wrong);
-            let cluster = compared();
-            assert_ne!(cluster["best"]["copy"], cluster["wrongHeaders"][0]["copy"]);
-            let command = cluster["steps"][1]["what"].as_str().unwrap().split('`').nth(1).unwrap();
-            std::process::Command::new("sh").args(["-c", command]).output().unwrap();
-            assert!(std::fs::read(&file).unwrap() == intact, "byte {at}: {command}");
+            repair();
+            assert!(std::fs::read(&file).unwrap() == intact, "byte {at}");
         }
     }
+    // The batch before the last is really missing.
+    std::fs::write(&file, [&intact[..17578], &intact[17691..]].concat()).unwrap();
+    assert_eq!(compared()["wrongHeaders"], serde_json::json!([]), "a gap");
+    std::fs::write(&file, &intact).unwrap();
+    for batch in [17578, 17691] {
+        overwrite(&file, batch + 12, b"XXXX");
+    }
+    // Two in a row take two rounds, also without the broker's copy, which ends between them.
+    std::fs::remove_dir_all(path.join("broker-1")).unwrap();
+    repair();
+    repair();
+    assert!(std::fs::read(&file).unwrap() == intact, "two in a row");
     // The records are damaged as well.
     overwrite(&file, 15871 + 12, b"XXXX");
     overwrite(&file, 16000, b"XXXX");
@@ -265,6 +280,9 @@ fn a_backup_without_its_log_is_not_good() {
     assert_eq!(verified(), [0, 0]);
     std::fs::remove_dir_all(node.join("__cluster_metadata-0")).unwrap();
     assert_eq!(verified(), [1, 1]);
+    let report = json(&kraftlens(["verify", arg(&node), "-o", "json"]));
+    assert_eq!(report["problems"][0]["code"], "empty-log");
+    assert_ne!(report["verdict"], "sound");
     std::fs::write(node.join("meta.properties"), "version=0\nbroker.id=7\n").unwrap();
     assert_eq!(verified()[0], 0, "a broker in ZooKeeper mode");
 }

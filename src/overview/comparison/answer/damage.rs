@@ -29,7 +29,7 @@ impl<'a> Names<'a> {
         };
         let answer = Answer::new(Severity::Error, words).repairs(&copies);
         let answer = answer
-            .why("the CRC does not cover them, so this log could win an election and replace the others".to_owned());
+            .why("the CRC covers neither, so the node could win an election and truncate the intact logs".to_owned());
         let answer = answer.step(format!("save a copy of {}", self.folders(&copies)));
         Some(answer.steps(all.iter().map(repair)).step("run this comparison again"))
     }
