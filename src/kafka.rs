@@ -13,3 +13,4 @@ pub mod levels;
 pub mod marks;
 pub mod releases;
 pub mod secrets;
+pub mod tools;

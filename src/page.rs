@@ -79,9 +79,9 @@ impl Row {
         Self { tone: tone.into(), ..self }
     }
 
-    /// A row with a command.
-    pub fn command(label: impl Into<String>, command: impl Into<String>) -> Self {
-        Self { is_command: true, ..Self::new(label, command) }
+    /// A row with a [`Command`](crate::problem::Command), or another line that is already quoted for a shell.
+    pub fn command(label: impl Into<String>, command: impl ToString) -> Self {
+        Self { is_command: true, ..Self::new(label, command.to_string()) }
     }
 
     pub fn leading_to(self, path: impl Into<String>) -> Self {

@@ -10,9 +10,10 @@ pub use help::Help;
 pub use list::{ByFile, Count, Problems};
 
 use crate::error::{Denied, Place};
-use crate::ids::{Epoch, Offset, Position};
-use crate::text::named;
+use crate::ids::{Epoch, NodeId, Offset, Position};
+use crate::text::{named, shell_word};
 use serde::Serialize;
+use std::fmt;
 use std::path::Path;
 
 named! {
@@ -58,7 +59,7 @@ pub struct Problem {
     /// The effects on partitions.
     pub consequences: Vec<Consequence>,
     /// Suggested fixes, starting with those that lose no data.
-    pub steps: Vec<Step>,
+    pub fixes: Vec<Fix>,
 }
 
 /// A count of the partitions that a problem affects.
@@ -74,15 +75,66 @@ pub struct Consequence {
 /// A suggested action.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Step {
-    /// The condition under which the step applies, if one copy of the metadata is not enough to decide.
+pub struct Fix {
+    /// The condition under which the fix applies, if the files are not enough to decide.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub when: Option<&'static str>,
-    /// An instruction or a sentence.
-    pub what: String,
+    /// An instruction. It does not repeat the command.
+    pub action: String,
+    /// The command that carries it out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command: Option<Command>,
+    /// The brokers that it starts. A start can truncate or stray replicas, so a plan has to know.
+    #[serde(skip)]
+    pub starts_brokers: Vec<NodeId>,
 }
 
-impl Step {
+/// A command line. `Display` quotes it for a POSIX shell.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Command {
+    /// The program and its arguments, unquoted.
+    pub argv: Vec<String>,
+    /// Whether it times out while the quorum has no leader.
+    pub needs_leader: bool,
+}
+
+impl Command {
+    /// A command that works without a running cluster: `Command::local(["mv", from, to])`.
+    pub fn local(argv: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        Self { argv: argv.into_iter().map(Into::into).collect(), needs_leader: false }
+    }
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let words: Vec<_> = self.argv.iter().map(|word| shell_word(word)).collect();
+        f.write_str(&words.join(" "))
+    }
+}
+
+impl Fix {
+    /// Creates a fix without a condition or a command.
+    pub fn new(action: impl Into<String>) -> Self {
+        Self { when: None, action: action.into(), command: None, starts_brokers: Vec::new() }
+    }
+
+    /// Sets the condition.
+    pub fn when(self, when: impl Into<Option<&'static str>>) -> Self {
+        Self { when: when.into(), ..self }
+    }
+
+    /// Sets the command.
+    pub fn command(self, command: impl Into<Option<Command>>) -> Self {
+        Self { command: command.into(), ..self }
+    }
+
+    /// Sets the brokers that it starts.
+    pub fn starting(self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
+        Self { starts_brokers: brokers.into_iter().collect(), ..self }
+    }
+
     /// The rest of the quorum works: what this node lacks can be copied from it.
     pub const LED: &'static str = "the others have a leader";
     /// A node that starts now takes part in the election.
@@ -170,7 +222,7 @@ impl Problem {
             because: None,
             evidence: None,
             consequences: Vec::new(),
-            steps: Vec::new(),
+            fixes: Vec::new(),
         }
     }
 
@@ -216,6 +268,12 @@ impl Problem {
         self
     }
 
+    /// Adds a fix.
+    pub fn fix(mut self, fix: Fix) -> Self {
+        self.fixes.push(fix);
+        self
+    }
+
     /// Adds a suggested action.
     pub fn step(self, what: impl Into<String>) -> Self {
         self.step_when(None, what)
@@ -223,7 +281,7 @@ impl Problem {
 
     /// Adds a suggested action that applies under a condition.
     pub fn step_when(mut self, when: impl Into<Option<&'static str>>, what: impl Into<String>) -> Self {
-        self.steps.push(Step { when: when.into(), what: what.into() });
+        self.fixes.push(Fix::new(what).when(when));
         self
     }
 
@@ -236,7 +294,7 @@ impl Problem {
             .flatten()
             .map(String::len)
             .chain(others.into_iter().flatten().map(|(_, text)| text.len()))
-            .chain(self.steps.iter().map(|step| step.what.len()));
+            .chain(self.fixes.iter().map(|fix| fix.action.len()));
         let witnesses = self.evidence.iter().flat_map(|evidence| &evidence.objects);
         let lengths = lengths.chain(witnesses.map(|witness| {
             let texts = [&witness.object, &witness.path, &witness.what].map(String::len);

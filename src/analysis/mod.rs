@@ -5,6 +5,7 @@
 mod availability;
 mod effective;
 mod election;
+mod endpoints;
 mod invalid_topic_configs;
 mod replica_filter;
 mod unclean;
@@ -12,6 +13,7 @@ mod unclean;
 pub use availability::{MIN_ISR, MinIsr, PartitionCounts};
 pub use effective::{ConfigSource, EffectiveConfigs, Setting};
 pub use election::Candidates;
+pub use endpoints::admin_endpoints;
 pub use invalid_topic_configs::RefusedConfig;
 pub use replica_filter::{Among, repeats};
 pub use unclean::UncleanElections;

@@ -8,15 +8,16 @@ use super::partitions::{Placements, Shortage};
 use super::reported::Reported;
 use super::{Rule, Violations};
 use crate::activity::Growth;
-use crate::analysis::{EffectiveConfigs, MinIsr, Setting, UncleanElections};
+use crate::analysis::{EffectiveConfigs, MinIsr, Setting, UncleanElections, admin_endpoints};
 use crate::ids::{NodeId, Timestamp, Uuid};
 use crate::image::{Image, Partition, State, Topic};
 use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels;
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};
+use crate::kafka::tools::AdminCommand;
 use crate::log::{Log, ServerProperties};
 use crate::preflight::{Cluster, Given};
-use crate::problem::{Code, Problem, Problems};
+use crate::problem::{Code, Command, Problem, Problems};
 use crate::source::RecordRef;
 use crate::text::Utc;
 use std::collections::{BTreeMap, BTreeSet};
@@ -182,6 +183,11 @@ impl<'a> Context<'a> {
             true => value,
             false => REDACTED.to_owned(),
         })
+    }
+
+    /// The command line of an admin tool, with the addresses of this cluster.
+    pub fn command(&self, command: AdminCommand) -> Command {
+        command.command(&admin_endpoints(self.image()))
     }
 
     pub fn registration(&self, broker: i32) -> Option<RecordRef> {

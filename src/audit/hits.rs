@@ -5,7 +5,7 @@ use super::rules::OF_KINDS;
 use super::{Parameters, Rule, commands};
 use crate::image::{Image, place};
 use crate::model::Id;
-use crate::problem::{Code, Consequence, Evidence, Problem, Severity, Step, Witness};
+use crate::problem::{Code, Consequence, Evidence, Fix, Problem, Severity, Witness};
 use crate::source::RecordRef;
 use crate::text::{Thousands, listed};
 use std::path::Path;
@@ -20,7 +20,7 @@ pub struct Violations<'a> {
     accepted: u64,
     evidence: Evidence,
     consequences: Vec<Consequence>,
-    steps: Vec<Step>,
+    fixes: Vec<Fix>,
     of: Option<u64>,
     severity: Severity,
     headline: Option<String>,
@@ -44,7 +44,7 @@ impl<'a> Violations<'a> {
             accepted: 0,
             evidence: Evidence::default(),
             consequences: Vec::new(),
-            steps: Vec::new(),
+            fixes: Vec::new(),
             of: None,
             severity: rule.code.severity,
             headline: None,
@@ -157,9 +157,14 @@ impl<'a> Violations<'a> {
         }
     }
 
+    /// Adds a fix for these objects. Fixes replace the rule's general advice.
+    pub fn fix(&mut self, fix: Fix) {
+        self.fixes.push(fix);
+    }
+
     /// Adds a specific fix step. Steps replace the rule's general advice.
     pub fn step(&mut self, when: impl Into<Option<&'static str>>, what: impl Into<String>) {
-        self.steps.push(Step { when: when.into(), what: what.into() });
+        self.fixes.push(Fix::new(what).when(when));
     }
 
     /// Overrides the rule's severity.
@@ -215,11 +220,11 @@ impl<'a> Violations<'a> {
         let first = self.evidence.objects.first();
         let place = first.map(|first| first.place.clone()).unwrap_or_default();
         let code = Code::Rule(self.rule.code);
-        if self.steps.is_empty() {
+        if self.fixes.is_empty() {
             self.advise();
         }
         let mut problem = Problem::new(code, place, summary).severity(self.severity).evidence(self.evidence);
-        (problem.consequences, problem.steps) = (self.consequences, self.steps);
+        (problem.consequences, problem.fixes) = (self.consequences, self.fixes);
         Some(problem)
     }
 

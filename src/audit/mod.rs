@@ -39,7 +39,7 @@ use crate::activity::Shutdown;
 use crate::ids::{NodeId, Timestamp, Uuid};
 use crate::image::{Change, Hears, Observer, Pass, Progress, State};
 use crate::log::{Base, Log};
-use crate::problem::{Code, Count, Problem, Problems, RuleCode, Severity, Step};
+use crate::problem::{Code, Count, Fix, Problem, Problems, RuleCode, Severity};
 use crate::source::RecordRef;
 use crate::verify::check_epochs;
 use std::sync::Arc;
@@ -397,7 +397,7 @@ fn doubt(problem: &mut Problem, missing: &Problem) {
     problem.severity = Severity::Info;
     problem.because = Some((missing.place.clone(), why.to_owned()));
     let what = "Check a complete copy before you act on this.".to_owned();
-    problem.steps = vec![Step { when: None, what }];
+    problem.fixes = vec![Fix::new(what)];
 }
 
 /// The observers of a replay.

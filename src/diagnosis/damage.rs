@@ -4,7 +4,7 @@
 use crate::ids::Offset;
 use crate::image::Image;
 use crate::log::Log;
-use crate::problem::{Code, Problem, Severity, Step};
+use crate::problem::{Code, Fix, Problem, Severity};
 use crate::text::shell_word;
 use std::path::Path;
 
@@ -33,15 +33,15 @@ pub(super) fn complete(problems: &mut [Problem], image: &Image) {
         }
         // One of two voters never leads alone.
         if is_voter && own.is_some() && voters.len() == 2 {
-            problem.steps.retain(|step| step.when != Some(Step::LED));
+            problem.fixes.retain(|step| step.when != Some(Fix::LED));
             for step in problem
-                .steps
+                .fixes
                 .iter_mut()
-                .filter(|step| step.when == Some(Step::LEADERLESS) && can_be_copied(problem.code))
+                .filter(|step| step.when == Some(Fix::LEADERLESS) && can_be_copied(problem.code))
             {
                 let what = "before either voter starts, run `kraftlens compare` on both to see how to repair this log"
                     .to_owned();
-                *step = Step { when: None, what };
+                *step = Fix::new(what);
             }
         }
         fill(problem, is_alone);
@@ -52,7 +52,7 @@ pub(super) fn complete(problems: &mut [Problem], image: &Image) {
             let ids: Vec<_> =
                 set.voters.iter().map(|voter| format!("{} for node {}", voter.directory, voter.id)).collect();
             let what = format!("it needs its old directory.id to vote: {}", ids.join(", "));
-            problem.steps.push(Step { when: Some("if it is a voter"), what });
+            problem.fixes.push(Fix::new(what).when("if it is a voter"));
         }
     }
 }
@@ -61,44 +61,44 @@ pub(super) fn complete(problems: &mut [Problem], image: &Image) {
 fn of_damage(problems: &mut [Problem], log: &Log, folder: &Path, (is_voter, is_alone): (bool, bool)) {
     let folder = folder.display();
     for problem in problems {
-        let has_own = problem.steps.iter().any(|step| step.when.is_none());
+        let has_own = problem.fixes.iter().any(|step| step.when.is_none());
         let left_out = match problem.code {
             Code::MissingEnd if !has_own => Some(if log.segments().is_empty() {
                 "have been made without its *.log files"
             } else {
                 "be truncated, or lack its newest segments"
             }),
-            Code::StateBeforeUnknown if problem.steps.is_empty() => {
+            Code::StateBeforeUnknown if problem.fixes.is_empty() => {
                 Some("have been made without its snapshots, which only Kafka's user may read")
             }
             _ => None,
         };
         if let Some(how) = left_out {
             let what = format!("look for a complete copy before the node starts: this one may {how}");
-            problem.steps.push(Step { when: None, what });
+            problem.fixes.push(Fix::new(what));
         }
         let stops =
             problem.rest_loads.is_some() && problem.severity == Severity::Error && !problem.code.is_unread_record();
         if stops
-            && problem.steps.is_empty()
+            && problem.fixes.is_empty()
             && problem.because.is_none()
             && let Some((_, steps)) = cut_before(log, problem)
         {
-            problem.steps.push(Step { when: None, what: format!("save a copy of {folder}") });
+            problem.fixes.push(Fix::new(format!("save a copy of {folder}")));
             if !is_alone {
                 let what = "check with `kraftlens compare` whether another controller has a log without this record"
                     .to_owned();
-                problem.steps.push(Step { when: None, what });
+                problem.fixes.push(Fix::new(what));
             }
             let when = (!is_alone).then_some("if all have it");
-            problem.steps.extend(steps.map(|what| Step { when, what }));
+            problem.fixes.extend(steps.map(|what| Fix::new(what).when(when)));
         }
         if problem.code == Code::SnapshotInsideBatch && problem.severity == Severity::Error {
             let what = format!(
                 "save a copy of {folder}, then move its *.log files away: everything from offset {} on is lost",
                 log.apply_from()
             );
-            problem.steps.push(Step { when: Some(Step::ALONE), what });
+            problem.fixes.push(Fix::new(what).when(Fix::ALONE));
         }
         if problem.severity == Severity::Error && can_be_copied(problem.code) && !has_own {
             let is_cut = problem.lost.is_some() && log.kafka_cut().is_some_and(|cut| cut.place == problem.place);
@@ -106,28 +106,28 @@ fn of_damage(problems: &mut [Problem], log: &Log, folder: &Path, (is_voter, is_a
                 problem.severity = Severity::Warning;
                 problem.kafka = Some("truncates the log there, and copies the rest from the leader again".to_owned());
             }
-            if problem.steps.is_empty() && is_cut {
+            if problem.fixes.is_empty() && is_cut {
                 let what = format!("save a copy of {folder} before the node starts: whatever Kafka truncates is lost");
-                problem.steps.push(Step { when: Some(Step::ALONE), what });
+                problem.fixes.push(Fix::new(what).when(Fix::ALONE));
             }
-            let at = problem.steps.iter().take_while(|step| step.when.is_none()).count();
+            let at = problem.fixes.iter().take_while(|step| step.when.is_none()).count();
             let what = match is_cut && !is_voter {
                 true => "start this node: it fetches the truncated records from the leader".to_owned(),
                 false => format!(
                     "move {folder} out of the log directory, then start this node: it copies the log from the leader"
                 ),
             };
-            problem.steps.insert(at, Step { when: Some(Step::LED), what });
+            problem.fixes.insert(at, Fix::new(what).when(Fix::LED));
             if is_voter {
                 let what = "start the other voters first; do not start this node with an empty directory".to_owned();
-                problem.steps.insert(at.saturating_add(1), Step { when: Some(Step::LEADERLESS), what });
+                problem.fixes.insert(at.saturating_add(1), Fix::new(what).when(Fix::LEADERLESS));
             }
         }
         if is_alone {
             // Keep only the steps that need no other node.
-            problem.steps.retain(|step| !matches!(step.when, Some(Step::LED | Step::LEADERLESS)));
-            for step in &mut problem.steps {
-                step.when = step.when.filter(|when| *when != Step::ALONE);
+            problem.fixes.retain(|step| !matches!(step.when, Some(Fix::LED | Fix::LEADERLESS)));
+            for step in &mut problem.fixes {
+                step.when = step.when.filter(|when| *when != Fix::ALONE);
             }
         }
     }
@@ -136,12 +136,12 @@ fn of_damage(problems: &mut [Problem], log: &Log, folder: &Path, (is_voter, is_a
 /// Gives the general advice for its code to a problem that has no steps of its own.
 pub(super) fn fill(problem: &mut Problem, is_alone: bool) {
     if problem.severity > Severity::Info
-        && problem.steps.is_empty()
+        && problem.fixes.is_empty()
         && let Some(help) = problem.code.help()
     {
         let advice = if is_alone { help.advice.to_owned() } else { help.all_advice() };
         let sentences = advice.split_inclusive(". ").map(str::trim_end);
-        problem.steps = sentences.map(|what| Step { when: None, what: what.to_owned() }).collect();
+        problem.fixes = sentences.map(|what| Fix::new(what)).collect();
     }
 }
 

@@ -19,7 +19,7 @@ use crate::ids::{Offset, Timestamp};
 use crate::image::Image;
 use crate::kafka::levels;
 use crate::log::{FileKind, Log};
-use crate::problem::{Code, Consequence, Lost, Problem, Problems, Severity, Step};
+use crate::problem::{Code, Consequence, Fix, Lost, Problem, Problems, Severity};
 use crate::source::RecordRef;
 use crate::text::{Thousands, counted};
 use crate::verify::{Does, hindrances};
@@ -134,7 +134,7 @@ impl Serialize for Diagnosis {
 pub fn merge_copies<'a>(copies: impl Iterator<Item = &'a mut Diagnosis>, repaired: &[&Path]) -> Vec<Cause> {
     let is_same = |one: &Problem, other: &Problem| {
         (one.code, one.severity, &one.summary) == (other.code, other.severity, &other.summary)
-            && one.steps.iter().map(|step| step.when).eq(other.steps.iter().map(|step| step.when))
+            && one.fixes.iter().map(|step| step.when).eq(other.fixes.iter().map(|step| step.when))
     };
     let (mut covered, mut seen) = (Vec::new(), Vec::<&mut Cause>::new());
     for Diagnosis { problems, .. } in copies {
@@ -156,7 +156,7 @@ pub fn merge_copies<'a>(copies: impl Iterator<Item = &'a mut Diagnosis>, repaire
 pub fn defer_to_plan(problem: &mut Problem, folder: &Path) {
     if is_repaired(problem, &[folder]) {
         let what = "Start no node yet. Follow the steps of `kraftlens compare` for these copies.".to_owned();
-        problem.steps = vec![Step { when: None, what }];
+        problem.fixes = vec![Fix::new(what)];
     }
 }
 
@@ -221,8 +221,8 @@ pub fn judge_files(problems: &Problems, image: &Image) -> Vec<Problem> {
 /// Marks the steps that use Kafka's admin tools, which time out while there is no leader.
 pub fn wait_for_leader(problem: &mut Problem) {
     let is_tool = |word: &str| word.contains("kafka-") && word.contains(".sh") && !word.contains("kafka-storage");
-    for step in problem.steps.iter_mut().filter(|step| step.what.split(' ').any(is_tool)) {
-        step.when.get_or_insert(Step::ELECTED);
+    for step in problem.fixes.iter_mut().filter(|step| step.action.split(' ').any(is_tool)) {
+        step.when.get_or_insert(Fix::ELECTED);
     }
 }
 
@@ -239,7 +239,7 @@ fn save_before_start(all: &mut [Problem]) {
     };
     let what = format!("first back up {which} on the brokers that are down");
     if let Some(down) = all.iter_mut().find(|problem| problem.code.as_str() == "broker-down") {
-        down.steps.insert(0, Step { when: None, what });
+        down.fixes.insert(0, Fix::new(what));
     }
 }
 
@@ -259,7 +259,7 @@ fn early_elr(all: &mut [Problem], image: &Image) {
             "with all nodes on Kafka 4.0 or later, start only the controllers and raise metadata.version to {}",
             levels::LevelText(levels::ELR)
         );
-        cause.steps = vec![Step { when: None, what }];
+        cause.fixes = vec![Fix::new(what)];
     }
 }
 
@@ -277,14 +277,14 @@ fn loads_part(all: &mut [Problem], audit: &Audit) {
     if let (Some(part), Some((loaded, topics)), Some(used)) = (all.get_mut(part), audit.loads, used) {
         let kafka = part.kafka.take().unwrap_or_default();
         part.kafka = Some(format!("{kafka}: {loaded} of {topics} topics"));
-        if part.steps.is_empty() {
+        if part.fixes.is_empty() {
             let name = part.place.file.as_deref().and_then(Path::file_name).unwrap_or_default().display();
             let used = used.display();
             let what = format!(
                 "move {name} and all *.log files out of the directory: Kafka then starts from {used}, which has all \
                  {topics} topics, and later changes are lost"
             );
-            part.steps.push(Step { when: Some(Step::ALONE), what });
+            part.fixes.push(Fix::new(what).when(Fix::ALONE));
         }
     }
 }
@@ -387,7 +387,7 @@ impl Cause {
         // A rule already reports all its objects in one problem.
         let is_read = own.evidence.is_none() && other.evidence.is_none();
         // The fix for one small file may lose data if applied to another.
-        let is_kind = own.code == other.code && (own.code != Code::BadSideFile || own.steps == other.steps);
+        let is_kind = own.code == other.code && (own.code != Code::BadSideFile || own.fixes == other.fixes);
         let is_file = own.place.file.as_ref().filter(|file| {
             own.place.file == other.place.file && {
                 let name = file.file_name().unwrap_or_default().to_string_lossy();

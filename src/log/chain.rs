@@ -6,7 +6,7 @@ use super::table::Entry;
 use super::{BatchHeader, FileKind};
 use crate::error::Place;
 use crate::ids::{Epoch, Offset, Position};
-use crate::problem::{Code, Lost, Problem, Problems, Severity, Step};
+use crate::problem::{Code, Fix, Lost, Problem, Problems, Severity};
 use crate::source::{BufferId, Source};
 use crate::text::Rfc3339;
 use std::path::Path;
@@ -241,7 +241,7 @@ fn ended_by_name(checkpoint: Option<Offset>, segments: &[Opened], problems: &mut
              at {base}"
         );
         Problem::new(Code::OffsetGap, place, words).lost(records(known, base)).kafka(HANGS).step_when(
-            Step::ALONE,
+            Fix::ALONE,
             format!("move {name} away: the log then ends at offset {}, and what came after it is lost", end.plus(-1)),
         )
     } else if base < end && checkpoint.is_none_or(|checkpoint| checkpoint < end) {
@@ -434,7 +434,7 @@ fn history(file: &Opened, start: Offset, checkpoint: Option<&Opened>, folder: bo
         .lost(lost(end))
         .kafka("ignores this snapshot and refuses to start: no snapshot covers the log's start")
         .step_when(
-            Step::ALONE,
+            Fix::ALONE,
             format!(
                 "move all *.log files out of the directory: Kafka then starts with the state up to offset {}, and later \
                  changes are lost",

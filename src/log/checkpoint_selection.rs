@@ -13,7 +13,7 @@ use super::trust::{self, Trust};
 use super::{Base, FileKind, IgnoredFile};
 use crate::error::{Place, Result};
 use crate::ids::{Epoch, Offset};
-use crate::problem::{Code, Lost, Problem, Problems, Severity, Step};
+use crate::problem::{Code, Fix, Lost, Problem, Problems, Severity};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -253,7 +253,7 @@ fn around_damage(
         let mut own = Problems::default();
         check_checkpoint(&file, &mut own);
         if instead {
-            own.edit(|problem| problem.steps = vec![Step { when: None, what: MOVE_AWAY.to_owned() }]);
+            own.edit(|problem| problem.fixes = vec![Fix::new(MOVE_AWAY)]);
         }
         reader.problems.extend(own);
         let why = if instead { "it is damaged, and the other files give the same state" } else { "it is damaged" };

@@ -16,7 +16,7 @@ use super::trust::{self, KafkaCut, Trust};
 use super::{FileKind, IgnoredFile, Log, LogFile, Moment, Options, Owner, follow};
 use crate::error::{Error, ErrorKind, Place, Result};
 use crate::ids::{Epoch, Offset, Position};
-use crate::problem::{Code, Lost, Problem, Problems, Severity, Step};
+use crate::problem::{Code, Fix, Lost, Problem, Problems, Severity};
 use crate::source::{BufferId, Files, Source, TOPIC_DATA, too_much};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -294,7 +294,7 @@ impl<'a> Reader<'a> {
             // Records missing before a historical state do not prevent Kafka from starting.
             problems.edit(|problem| {
                 if problem.code == Code::StateBeforeUnknown {
-                    (problem.kafka, problem.steps) = (None, vec![Step { when: None, what: LATER.to_owned() }]);
+                    (problem.kafka, problem.fixes) = (None, vec![Fix::new(LATER)]);
                 }
             });
         }
@@ -366,7 +366,7 @@ impl Reader<'_> {
             let start = problem.place.offset;
             let start = start.filter(|_| problem.code == Code::StateBeforeUnknown);
             if let Some(name) = start.and_then(|start| self.deleted_checkpoint(start)) {
-                problem.steps = vec![Step { when: None, what: revive(name) }];
+                problem.fixes = vec![Fix::new(revive(name))];
             }
         });
     }

@@ -3,7 +3,7 @@
 use super::BatchHeader;
 use crate::error::{Denied, Place};
 use crate::ids::{Epoch, NodeId, Offset, Uuid};
-use crate::problem::{Code, Problem, Problems, Severity, Step};
+use crate::problem::{Code, Fix, Problem, Problems, Severity};
 use crate::source::Files;
 use crate::text::properties;
 use serde_json::Value;
@@ -235,9 +235,9 @@ fn refused(path: &Path, words: String) -> Problem {
     match &*name {
         // Without it a node forgets whom it voted for.
         "quorum-state" => problem
-            .step_when(Step::LED, "move quorum-state away, then start this node")
-            .step_when(Step::LEADERLESS, "stop all controllers, move this quorum-state away, then start them")
-            .step_when(Step::ALONE, "move quorum-state away, then start this node"),
+            .step_when(Fix::LED, "move quorum-state away, then start this node")
+            .step_when(Fix::LEADERLESS, "stop all controllers, move this quorum-state away, then start them")
+            .step_when(Fix::ALONE, "move quorum-state away, then start this node"),
         "meta.properties" => problem.step(IDENTITY),
         "bootstrap.checkpoint" => {
             problem.step("delete bootstrap.checkpoint: it matters only for a cluster without records")

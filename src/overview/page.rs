@@ -208,7 +208,7 @@ impl<'a> Cluster<'a> {
         let Some(Cause { problem, .. }) = self.cause() else {
             return self.at_odds().map(Answer::rows).unwrap_or_default();
         };
-        steps(problem).skip(problem.steps.iter().take_while(|step| step.when.is_none()).count()).collect()
+        steps(problem).skip(problem.fixes.iter().take_while(|step| step.when.is_none()).count()).collect()
     }
 
     /// What to do, or what comes next.
@@ -219,8 +219,8 @@ impl<'a> Cluster<'a> {
             return None;
         }
         if let Some(first) = first {
-            let steps = first.problem.steps.iter().take_while(|step| step.when.is_none());
-            let mut all: Vec<String> = steps.map(|step| sentence(&step.what)).collect();
+            let steps = first.problem.fixes.iter().take_while(|step| step.when.is_none());
+            let mut all: Vec<String> = steps.map(|step| sentence(&step.action)).collect();
             // A period after a command would be pasted with it.
             if let Some(last) = all
                 .last_mut()

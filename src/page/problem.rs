@@ -6,7 +6,7 @@ use crate::diagnosis::{Cause, capital};
 use crate::error::Place;
 use crate::ids::Offset;
 use crate::log::FileKind;
-use crate::problem::{Lost, Problem, Severity, Step, Witness};
+use crate::problem::{Lost, Problem, Severity, Witness};
 use crate::text::{Thousands, counted};
 use std::path::Path;
 
@@ -158,9 +158,9 @@ pub fn consequences(problem: &Problem) -> impl Iterator<Item = Row> {
 /// What helps, each under its condition.
 pub fn steps(problem: &Problem) -> impl Iterator<Item = Row> {
     let mut label = "fix";
-    problem.steps.iter().map(move |Step { when, what }| {
-        let own = std::mem::take(&mut label);
-        Row::new(when.unwrap_or(own), what)
+    problem.fixes.iter().flat_map(move |fix| {
+        let action = Row::new(fix.when.unwrap_or(std::mem::take(&mut label)), &fix.action);
+        [action].into_iter().chain(fix.command.as_ref().map(|command| Row::command("", command)))
     })
 }
 

@@ -603,7 +603,7 @@ fn absent_voters_are_asked_for_before_a_wiped_one_votes() {
         let mut words = vec!["compare"];
         words.extend(nodes.iter().map(|node| crate::cli::arg(node.folder.path())));
         let cluster = &crate::cli::json_of(&words)["clusters"][0];
-        cluster["unseen"].is_object().then(|| numbers(cluster["steps"][0]["what"].as_str().unwrap()))
+        cluster["unseen"].is_object().then(|| numbers(cluster["steps"][0]["action"].as_str().unwrap()))
     };
     assert_eq!(first_named(&[long(1), Node::new(2), Node::new(3), Node::new(4)]), Some(vec![5]));
     assert_eq!(first_named(&[long(1), Node::new(2)]), Some(vec![3, 4, 5]));
@@ -684,7 +684,7 @@ fn a_damaged_voter_that_is_needed_gets_the_log_of_the_other() {
     let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap();
     let steps = answer["clusters"][0]["steps"].as_array().unwrap();
     let step = steps.last().unwrap();
-    let places = paths.map(|path| step["what"].as_str().unwrap().find(&path));
+    let places = paths.map(|path| step["action"].as_str().unwrap().find(&path));
     assert!(step["when"].is_null() && places[1] < places[0] && places[1].is_some(), "{step}");
 }
 

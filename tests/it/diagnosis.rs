@@ -6,8 +6,8 @@ use kraftlens::audit::{Audit, Effort, Parameters};
 use kraftlens::diagnosis::{Diagnosis, Situation};
 use kraftlens::ids::Offset;
 use kraftlens::log::{Log, Options};
+use kraftlens::problem::Fix;
 use kraftlens::problem::Severity::{self, Error, Warning};
-use kraftlens::problem::Step;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -197,7 +197,7 @@ fn a_partition_without_a_leader_gets_the_step_that_helps_it() {
     let named: Vec<_> = stuck.evidence.as_ref().unwrap().objects.iter().map(|object| &*object.object).collect();
     assert_eq!(named, ["orders-1", "orders-2"]);
     let command = |partition: i32| format!("--election-type unclean --topic orders --partition {partition}");
-    let steps: Vec<_> = stuck.steps.iter().map(|step| &*step.what).collect();
+    let steps: Vec<_> = stuck.fixes.iter().map(|step| &*step.action).collect();
     assert_eq!(steps.len(), 2, "{steps:?}");
     // What loses nothing comes first.
     for (step, partition, leader) in [(steps[0], 2, '5'), (steps[1], 1, '3')] {
@@ -222,8 +222,8 @@ fn what_follows_from_a_problem_is_counted_there() {
 fn what_a_node_lacks_that_starts_from_a_part_of_a_snapshot() {
     let (audit, diagnosis) = look("KF-06-two-unfinished-checkpoints/older-is-better");
     assert_eq!(audit.loads, Some((5, 16)));
-    let steps = &diagnosis.problems[0].problem.steps;
-    assert!(steps.iter().any(|step| step.what.contains("starts from 00000000000000000500-0000000003")), "{steps:?}");
+    let steps = &diagnosis.problems[0].problem.fixes;
+    assert!(steps.iter().any(|step| step.action.contains("starts from 00000000000000000500-0000000003")), "{steps:?}");
     assert_eq!(look("KF-06-two-unfinished-checkpoints/newer-is-better").0.loads, None);
 }
 
@@ -236,9 +236,9 @@ fn the_snapshot_that_lost_less_is_shown() {
         let first = &diagnosis.problems[0].problem;
         assert_eq!((first.severity, first.code.as_str()), (Error, "no-footer"), "{case}");
         assert!(
-            !first.steps.iter().any(|step| step.what.contains("move 00000000000000000500")),
+            !first.fixes.iter().any(|step| step.action.contains("move 00000000000000000500")),
             "{case}: {:?}",
-            first.steps
+            first.fixes
         );
     }
 }
@@ -397,7 +397,7 @@ fn a_log_under_another_name_gets_its_name_back() {
         let (_, diagnosis) = look_at(node.path(), Effort::First);
         let first = &diagnosis.problems[0].problem;
         assert_eq!((first.code.as_str(), first.severity), (code, Error), "{log:?}");
-        assert_eq!(first.steps[0].what.contains(RIGHT), is_there, "{log:?}: {:?}", first.steps);
+        assert_eq!(first.fixes[0].action.contains(RIGHT), is_there, "{log:?}: {:?}", first.fixes);
     }
 }
 
@@ -422,12 +422,12 @@ fn the_only_controller_is_not_told_what_others_may_do() {
         "RF-04-epochs-below-the-log-start/entry-lost",
     ] {
         let (_, diagnosis) = look(case);
-        let steps = &diagnosis.problems[0].problem.steps;
+        let steps = &diagnosis.problems[0].problem.fixes;
         assert!(!steps.is_empty(), "{case}");
         assert!(steps.iter().all(|step| step.when.is_none()), "{case}: {steps:?}");
-        assert!(!steps.iter().any(|step| step.what.contains("controllers")), "{case}: {steps:?}");
+        assert!(!steps.iter().any(|step| step.action.contains("controllers")), "{case}: {steps:?}");
     }
     // Nothing names the voters.
     let (_, diagnosis) = look("BR-08-log-starts-above-zero/b");
-    assert!(diagnosis.problems[0].problem.steps.iter().any(|step| step.when == Some(Step::LED)));
+    assert!(diagnosis.problems[0].problem.fixes.iter().any(|step| step.when == Some(Fix::LED)));
 }

@@ -8,7 +8,7 @@ use kraftlens::diagnosis::{Backup, Diagnosis, Situation, look};
 use kraftlens::ids::Offset;
 use kraftlens::image::State;
 use kraftlens::log::{Base, Log, Options, ServerProperties};
-use kraftlens::problem::{Code, Severity, Step};
+use kraftlens::problem::{Code, Fix, Severity};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -57,8 +57,8 @@ fn the_diagnosis_agrees_with_kafka_and_with_verify() {
         for problem in diagnosis.problems.iter().map(|cause| &cause.problem) {
             // Kafka was given an identity where a directory has none.
             let refuses = problem.kafka.as_deref() == Some("refuses to start") && problem.code != Code::NoIdentity;
-            let empties = |step: &Step| step.what.contains("it copies the log") && step.when != Some(Step::LED);
-            if problem.steps.is_empty() || refuses && is_up || problem.steps.iter().any(empties) {
+            let empties = |step: &Fix| step.action.contains("it copies the log") && step.when != Some(Fix::LED);
+            if problem.fixes.is_empty() || refuses && is_up || problem.fixes.iter().any(empties) {
                 wrong.push(format!("{}: {problem:?}", start.name));
             }
         }
@@ -86,8 +86,8 @@ fn commands_that_check_a_part_point_to_the_rest() {
 #[test]
 fn no_step_needs_a_leader_where_there_is_none() {
     let needs_leader = |diagnosis: &Diagnosis| {
-        let mut steps = diagnosis.problems.iter().flat_map(|cause| &cause.problem.steps);
-        steps.any(|step| step.when.is_none() && step.what.contains("--bootstrap-"))
+        let mut steps = diagnosis.problems.iter().flat_map(|cause| &cause.problem.fixes);
+        steps.any(|step| step.when.is_none() && step.action.contains("--bootstrap-"))
     };
     let state = r#"{"clusterId":"","leaderId":-1,"leaderEpoch":900,"votedId":-1,"appliedOffset":0,"currentVoters":[],"data_version":0}"#;
     for name in ["BR-42-leaderless-partitions", "BR-54-migration-left-a-broker", "KF-07-values-that-brokers-ignore"] {
@@ -258,7 +258,7 @@ fn a_controller_without_meta_properties_is_not_called_ready() {
 fn one_piece_of_advice_does_not_undo_another() {
     use kraftlens::{analysis::EffectiveConfigs, impact::Without};
     let log = open(&case("BR-42-leaderless-partitions"));
-    assert!(diagnose(&log, &Parameters::default()).problems[0].problem.steps[0].what.contains("orders-3"));
+    assert!(diagnose(&log, &Parameters::default()).problems[0].problem.fixes[0].action.contains("orders-3"));
     let state = State::read(log);
     let without = Without::each_broker(EffectiveConfigs::of(state.image(), None));
     assert!(without[&5].is_harmful() && !without[&6].is_harmful());
@@ -403,7 +403,7 @@ fn a_cause_that_several_copies_share_is_reported_once() {
         let steps = |path: &Path| {
             let json: serde_json::Value =
                 serde_json::from_str(&kraftlens(["audit", arg(path), "-o", "json"]).out).unwrap();
-            json["copies"][0]["problems"][0]["steps"].as_array().unwrap().len()
+            json["copies"][0]["problems"][0]["fixes"].as_array().unwrap().len()
         };
         assert!(steps(all) == 1 && steps(&all.join("controller-1")) > 1);
     });
@@ -436,8 +436,8 @@ fn nothing_follows_a_command_on_its_line() {
         "NB-10-a-topic-named-like-the-metadata/node-1",
     ] {
         let diagnosis = diagnose(&open(&case(name)), &Parameters::default());
-        let steps = diagnosis.problems.iter().flat_map(|cause| &cause.problem.steps);
-        for (_, rest) in steps.filter_map(|step| step.what.split_once(" --bootstrap-")) {
+        let steps = diagnosis.problems.iter().flat_map(|cause| &cause.problem.fixes);
+        for (_, rest) in steps.filter_map(|step| step.action.split_once(" --bootstrap-")) {
             assert!(!rest.contains("; ") && !rest.contains(", ") && !rest.ends_with('.'), "{name}: {rest}");
             commands += 1;
         }
@@ -502,7 +502,7 @@ fn the_plan_for_all_copies_replaces_the_steps_for_one() {
                 fs::write(file, bytes).unwrap();
             }
             for [command, flag] in [["info", "-ojson"], ["info", "--all"], ["audit", "-ojson"], ["audit", "--all"]] {
-                let has_own = |path: &Path| kraftlens([command, arg(path), flag]).out.contains(Step::LEADERLESS);
+                let has_own = |path: &Path| kraftlens([command, arg(path), flag]).out.contains(Fix::LEADERLESS);
                 assert!(!has_own(all) && has_own(&all.join("n1")), "{command} {flag} {damaged:?}");
             }
             assert_eq!(json_of(&["info", arg(all)])["copies"][0]["problems"][0]["code"], "crc-mismatch");

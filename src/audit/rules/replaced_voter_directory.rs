@@ -2,7 +2,7 @@ use crate::audit::commands::{add_controller, quorum_server};
 use crate::audit::{Check, Context, Rule, Violations};
 use crate::ids::Uuid;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity, Step};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "replaced-voter-directory", severity: Severity::Error },
@@ -50,14 +50,14 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             return hits.step(None, words);
         }
         hits.headline(format!("node {node} does not have the disk that voter {node} registered, so it has no vote"));
-        hits.step(Step::LEADERLESS, "start the other voters first");
+        hits.step(Fix::LEADERLESS, "start the other voters first");
         let server = quorum_server(context.image());
         let remove = format!(
             "kafka-metadata-quorum.sh {server} remove-controller --controller-id {node} --controller-directory-id {}",
             voter.directory
         );
-        hits.step(Step::LED, remove);
-        hits.step(Step::LED, format!("then, on this node, run {}", add_controller(&server)));
+        hits.step(Fix::LED, remove);
+        hits.step(Fix::LED, format!("then, on this node, run {}", add_controller(&server)));
         let last = format!(
             "save a copy of the metadata directory, write directory.id={} into meta.properties, and start this node",
             voter.directory

@@ -1,7 +1,7 @@
 use crate::audit::commands::server;
 use crate::audit::{Check, Context, Rule, Violations};
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity, Step};
+use crate::problem::{Fix, RuleCode, Severity};
 use crate::source::RecordRef;
 use crate::text::listed;
 use std::collections::btree_map::Entry;
@@ -150,7 +150,7 @@ fn of_voters(address: &str, hits: &mut Violations<'_>) {
         "give each controller its own address in listeners and advertised.listeners, and restart them one at a time",
     );
     hits.step(
-        Step::LEADERLESS,
+        Fix::LEADERLESS,
         format!(
             "on each controller, forward {address} to another controller until a leader has written the new addresses"
         ),

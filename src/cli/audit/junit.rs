@@ -79,9 +79,9 @@ fn words(problem: &Problem) -> String {
     for object in problem.evidence.iter().flat_map(|evidence| &evidence.objects) {
         lines.push(format!("{}: {} ({})", object.object, object.what, object.place));
     }
-    lines.extend(problem.steps.iter().map(|step| match step.when {
-        Some(when) => format!("{when}: {}", step.what),
-        None => step.what.clone(),
+    lines.extend(problem.fixes.iter().map(|step| match step.when {
+        Some(when) => format!("{when}: {}", step.action),
+        None => step.action.clone(),
     }));
     lines.join("\n")
 }

@@ -167,7 +167,7 @@ pub(crate) fn run(args: &AuditArgs, common: &Common, console: &mut Console<'_>) 
         audited.between = clusters.iter().find(|kin| kin.copies.first() == Some(&at)).and_then(|kin| {
             let answer = kin.compared.as_ref().filter(|_| parameters.wants(Code::Compare))?;
             let problem = Problem::new(Code::Compare, Place::file(args.paths.first()?.as_path()), &answer.headline);
-            Some(Problem { severity: answer.severity?, steps: answer.steps.clone(), ..problem })
+            Some(Problem { severity: answer.severity?, fixes: answer.steps.clone(), ..problem })
         });
         if audited.between.take_if(|problem| parameters.baseline.has_between(problem)).is_some() {
             audited.audit.accepted = audited.audit.accepted.saturating_add(1);

@@ -122,7 +122,7 @@ fn a_checkpoint_that_waits_for_its_deletion_is_remembered() {
         .open();
     let problem = only(&log);
     assert_eq!(problem.code, Code::StateBeforeUnknown);
-    let advice = &problem.steps[0].what;
+    let advice = &problem.fixes[0].action;
     assert!(advice.starts_with("00000000000000000006-0000000001.checkpoint.deleted"));
 }
 
@@ -131,7 +131,7 @@ fn a_segment_is_not_to_take_the_name_of_another_one() {
     let own = Folder::new().segment(0, segment(0, 1));
     let foreign = own.segment(6, segment(0, 1)).open();
     let problems = foreign.problems().kept().iter();
-    let told: Vec<_> = problems.flat_map(|f| &f.steps).map(|step| step.what.as_str()).collect();
+    let told: Vec<_> = problems.flat_map(|f| &f.fixes).map(|step| step.action.as_str()).collect();
     assert!(told.iter().any(|advice| advice.starts_with("move it out")), "{told:?}");
 }
 

@@ -6,7 +6,7 @@ use crate::image::{Image, TransactionEnd};
 use crate::kafka::secrets;
 use crate::log::{FileKind, LogFile, Origin, SideFiles};
 use crate::model::{Fields, Id, Named, Object, Part, Sink, Value};
-use crate::problem::{Code, Consequence, Evidence, Lost, Offered, Problem, Step, Witness};
+use crate::problem::{Code, Consequence, Evidence, Fix, Lost, Offered, Problem, Witness};
 use crate::record::Frame;
 use crate::source::RecordRef;
 use crate::text::{Hex, named};
@@ -227,9 +227,8 @@ pub(in crate::model) static PROBLEM: &[Field] = &[
         let all: Vec<Value> = p.consequences.iter().map(|follows| consequence(follows).into()).collect();
         to.all(all.iter());
     }),
-    Field::new("steps", T::Fields, "", "what to do and when, safest first").problem(|p, to| {
-        let step = |step: &Step| Fields::new().with("when", step.when).with("what", &*step.what);
-        let all: Vec<Value> = p.steps.iter().map(|one| step(one).into()).collect();
+    Field::new("fixes", T::Fields, "", "what to do and when, safest first").problem(|p, to| {
+        let all: Vec<Value> = p.fixes.iter().map(|one| fix(one).into()).collect();
         to.all(all.iter());
     }),
     Field::new("value", T::Text, "", "the bytes of a record that was not understood").read(|o, to| {
@@ -242,6 +241,11 @@ pub(in crate::model) static PROBLEM: &[Field] = &[
         to.null();
     }),
 ];
+
+fn fix(fix: &Fix) -> Fields {
+    let command = fix.command.as_ref().map(ToString::to_string);
+    Fields::new().with("when", fix.when).with("action", &*fix.action).with("command", command.as_deref())
+}
 
 /// The non-empty fields of a problem that can be computed without the log.
 pub fn problem_fields(problem: &Problem) -> Fields {

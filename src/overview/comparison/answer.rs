@@ -12,7 +12,7 @@ use crate::ids::NodeId;
 use crate::image::State;
 use crate::kafka::levels::{LevelText, MINIMUM_4X};
 use crate::page::{Row, Tone};
-use crate::problem::{Code, Severity, Step};
+use crate::problem::{Code, Fix, Severity};
 use crate::text::{Utc, listed, shell_word};
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -29,7 +29,7 @@ pub(crate) struct Answer {
     /// What would happen otherwise.
     pub(crate) why: Option<String>,
     /// What to do, in this order.
-    pub(crate) steps: Vec<Step>,
+    pub(crate) steps: Vec<Fix>,
     /// The copies that these steps repair. Advice for one of them alone could undo the repair.
     #[serde(skip)]
     pub(crate) repairs: Vec<usize>,
@@ -53,11 +53,11 @@ impl Answer {
     }
 
     fn step_when(mut self, when: impl Into<Option<&'static str>>, what: impl Into<String>) -> Self {
-        self.steps.push(Step { when: when.into(), what: what.into() });
+        self.steps.push(Fix::new(what).when(when));
         self
     }
 
-    fn steps(mut self, steps: impl IntoIterator<Item = Step>) -> Self {
+    fn steps(mut self, steps: impl IntoIterator<Item = Fix>) -> Self {
         self.steps.extend(steps);
         self
     }
@@ -76,7 +76,7 @@ impl Answer {
         let mut labels = std::iter::once("fix").chain(std::iter::repeat("then"));
         let steps = self.steps.iter().map(|step| {
             let label = step.when.or_else(|| labels.next()).unwrap_or_default();
-            Row::new(label, &step.what)
+            Row::new(label, &step.action)
         });
         why.chain(steps).collect()
     }
@@ -184,7 +184,7 @@ impl<'a> Names<'a> {
             found.iter().find(|(_, cause)| cause.problem.severity == Severity::Error && is_of_copy(&cause.problem))
         {
             let words = format!("The copies agree, but do not start {} yet. {}", self.name(*at), cause.sentence());
-            return Some(Answer::new(Severity::Error, words).steps(cause.problem.steps.clone()));
+            return Some(Answer::new(Severity::Error, words).steps(cause.problem.fixes.clone()));
         }
         let (_, cause) = found.iter().find(|(at, _)| *at == self.best())?;
         Some(
@@ -268,12 +268,12 @@ impl<'a> Names<'a> {
             None => answer,
         };
         let server = self.server();
-        answer.steps(observers.iter().map(|node| Step {
-            when: Some(Step::LED),
-            what: format!(
+        answer.steps(observers.iter().map(|node| {
+            Fix::new(format!(
                 "controller {node} has no vote. To make it a voter, run on that node: {}",
                 add_controller(&server)
-            ),
+            ))
+            .when(Fix::LED)
         }))
     }
 
@@ -462,9 +462,9 @@ impl<'a> Names<'a> {
     }
 
     /// How to get a majority.
-    fn votes(&self) -> Vec<Step> {
+    fn votes(&self) -> Vec<Fix> {
         let Election { voters, here, needed, other_disk, swapped, directories, .. } = &self.cluster.election;
-        let step = |when: Option<&'static str>, what: String| Step { when, what };
+        let step = |when: Option<&'static str>, what: String| Fix::new(what).when(when);
         if !swapped.is_empty() {
             return vec![self.swapped()];
         }
@@ -518,16 +518,16 @@ impl<'a> Names<'a> {
         steps
     }
 
-    fn swapped(&self) -> Step {
+    fn swapped(&self) -> Fix {
         let what = match self.cluster.election.swapped.as_slice() {
             [node] => format!("the disk of node {node} is in the wrong machine: put it back"),
             nodes => format!("the disks of nodes {} are in the wrong machines: put them back", listed(nodes)),
         };
-        Step { when: None, what }
+        Fix::new(what)
     }
 
     /// How a node gets its vote back whose disk is not that of the voter.
-    fn votes_again(&self, node: NodeId) -> [Step; 2] {
+    fn votes_again(&self, node: NodeId) -> [Fix; 2] {
         let old = self.cluster.election.directories.get(&node);
         let old = old.map_or_else(String::new, |id| format!(" --controller-directory-id {id}"));
         let what = format!(
@@ -536,7 +536,7 @@ impl<'a> Names<'a> {
             self.server()
         );
         let add = format!("on node {node}, run {}", add_controller(&self.server()));
-        [Step { when: Some(Step::LED), what }, Step { when: Some("then"), what: add }]
+        [Fix::new(what).when(Fix::LED), Fix::new(add).when("then")]
     }
 
     /// Voters that are here on another disk only, where the others are a majority.
@@ -547,7 +547,7 @@ impl<'a> Names<'a> {
         let nodes: Vec<NodeId> = nodes.into_iter().collect();
         let (noun, has) = if nodes.len() == 1 { ("node", "has") } else { ("nodes", "have") };
         let words = format!("The {count} copies agree, but {noun} {} {has} no vote.", listed(&nodes));
-        let steps: Vec<Step> = match swapped.is_empty() {
+        let steps: Vec<Fix> = match swapped.is_empty() {
             true => nodes.iter().flat_map(|node| self.votes_again(*node)).collect(),
             false => vec![self.swapped()],
         };
@@ -578,12 +578,12 @@ impl<'a> Names<'a> {
     }
 
     /// A plan that uses the vote of a wiped node can lose committed records that only absent voters still have.
-    fn ask_for_absent(&self) -> Option<Step> {
+    fn ask_for_absent(&self) -> Option<Fix> {
         let absent = voters_named(&self.cluster.unseen.as_ref()?.absent);
         let what = format!(
             "compare again with the original logs of {absent} if you can: the steps below may lose committed records that are only there"
         );
-        Some(Step { when: None, what })
+        Some(Fix::new(what))
     }
 
     /// What the voters that are not here may have.
@@ -599,8 +599,7 @@ impl<'a> Names<'a> {
         let (absent, short) = (voters_named(absent), format!("{nodes} {}", listed(short)));
         let words = format!("Start {absent} as well, before {short}: {they} may have records that no copy here has.");
         let folders: Vec<usize> = self.members().map(|member| member.copy).filter(|copy| self.has_log(*copy)).collect();
-        let save = (!folders.is_empty())
-            .then(|| Step { when: None, what: format!("save a copy of {}", self.folders(&folders)) });
+        let save = (!folders.is_empty()).then(|| Fix::new(format!("save a copy of {}", self.folders(&folders))));
         Answer::new(Severity::Error, words)
             .steps(save)
             .why(format!(

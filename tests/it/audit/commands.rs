@@ -9,7 +9,7 @@ use kraftlens::record::{RecordBuilder, fields, record};
 fn assert_advises(more: &[RecordBuilder], words: &str) {
     let records: Vec<_> = (0..).step_by(600).zip(cluster().into_iter().chain(more.iter().cloned())).collect();
     let ruled = audited(&records, &Parameters::default()).ruled;
-    let steps: Vec<_> = ruled.iter().flat_map(|problem| &problem.steps).map(|step| &step.what).collect();
+    let steps: Vec<_> = ruled.iter().flat_map(|problem| &problem.fixes).map(|step| &step.action).collect();
     assert!(steps.iter().any(|step| step.contains(words)), "{words} in {steps:#?}");
 }
 

@@ -208,5 +208,5 @@ fn voters_at_one_address_get_a_step_that_needs_no_leader() {
     let same = voters(&[(10, 10, "localhost"), (11, 11, "localhost"), (12, 12, "localhost")]);
     let problem = Diagnosis::of(&after(&[(1, same)])).problems.remove(0).problem;
     assert_eq!((problem.severity, problem.code.as_str()), (Error, "shared-endpoint"));
-    assert!(problem.steps.iter().any(|step| step.when == Some(kraftlens::problem::Step::LEADERLESS)));
+    assert!(problem.fixes.iter().any(|step| step.when == Some(kraftlens::problem::Fix::LEADERLESS)));
 }

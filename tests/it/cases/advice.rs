@@ -3,7 +3,7 @@
 use super::input;
 use crate::cli::{arg, kraftlens};
 use crate::support::{samples, walk};
-use kraftlens::problem::Step;
+use kraftlens::problem::Fix;
 use serde_json::Value;
 use std::path::Path;
 
@@ -16,8 +16,8 @@ fn steps(case: &str, properties: Option<&str>) -> String {
     let answer: Value = serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{case}: {e}: {}", ran.err));
     let problems = answer["copies"][0]["problems"].as_array().unwrap();
     let problems = problems.iter().filter(|problem| problem["severity"] != "info");
-    let steps = problems.flat_map(|problem| problem["steps"].as_array().cloned().unwrap_or_default());
-    steps.map(|step| format!("{}\n", step["what"].as_str().unwrap())).collect()
+    let steps = problems.flat_map(|problem| problem["fixes"].as_array().cloned().unwrap_or_default());
+    steps.map(|step| format!("{}\n", step["action"].as_str().unwrap())).collect()
 }
 
 /// NB-02, NB-05: what is wrong with a file is not always mended in it.
@@ -140,7 +140,7 @@ fn a_damaged_voter_that_is_needed_keeps_its_log() {
         to
     };
     let two = samples().join("kafka-3.9.2-static");
-    let copies_again = |out: &str| out.contains(Step::LED);
+    let copies_again = |out: &str| out.contains(Fix::LED);
     let needed = compared(&[&two.join("controller-3001"), &damaged(&two.join("controller-3002"), "needed")]);
     assert!(needed.contains("save a copy of") && !copies_again(&needed), "{needed}");
     let three = input("RF-11-last-election-on-one-node/stopped-in-turn");

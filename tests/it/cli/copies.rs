@@ -156,7 +156,7 @@ fn an_answer_is_the_same_in_every_order() {
 fn steps(folder: &Path) -> (Value, String) {
     let answer = json(&kraftlens(["compare", arg(folder), "-o", "json"]));
     let cluster = answer["clusters"][0].clone();
-    let steps = cluster["steps"].as_array().unwrap().iter().map(|step| step["what"].as_str().unwrap());
+    let steps = cluster["steps"].as_array().unwrap().iter().map(|step| step["action"].as_str().unwrap());
     let text = steps.collect::<Vec<_>>().join("\n");
     (cluster, text)
 }
@@ -190,7 +190,7 @@ fn a_voter_on_a_new_disk_is_removed_and_added() {
     assert_eq!(cluster["election"]["here"], serde_json::json!([1, 2]));
     let command = format!("remove-controller --controller-id 3 --controller-directory-id {}", DISKS[2]);
     assert!(steps.contains(&command) && steps.contains("add-controller"), "{steps}");
-    assert_eq!(cluster["steps"][0]["when"], kraftlens::problem::Step::LED);
+    assert_eq!(cluster["steps"][0]["when"], kraftlens::problem::Fix::LED);
 }
 
 /// Controller 3003 of 4.4.0 was removed while it was stopped.
@@ -243,7 +243,7 @@ fn the_advised_command_restores_a_damaged_offset_or_epoch() {
     let repair = || {
         let cluster = compared();
         assert_ne!(cluster["best"]["copy"], cluster["wrongHeaders"][0]["copy"]);
-        let command = cluster["steps"][1]["what"].as_str().unwrap().split('`').nth(1).unwrap();
+        let command = cluster["steps"][1]["action"].as_str().unwrap().split('`').nth(1).unwrap();
         std::process::Command::new("sh").args(["-c", command]).output().unwrap();
     };
     for at in [15871, 17691].into_iter().flat_map(|batch| [batch + 4, batch + 12]) {

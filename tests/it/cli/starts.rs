@@ -49,10 +49,10 @@ fn what_hinders_a_start_is_told_by_verify_and_first_by_info() {
         for (command, problem) in [("info", first), ("verify", verified.expect(case))] {
             assert_eq!(problem["code"], code, "{case}");
             assert!(problem["file"].as_str().unwrap().ends_with(file), "{problem}");
-            let (summary, step) = (&problem["summary"], &problem["steps"][0]["what"]);
+            let (summary, step) = (&problem["summary"], &problem["fixes"][0]["action"]);
             assert!(has_facts(step.as_str().unwrap(), cure), "{problem}");
             // Only a node without any other way to its state gives up the directory.
-            assert_eq!(problem["steps"][0]["when"].is_string(), does == "loads-part", "{problem}");
+            assert_eq!(problem["fixes"][0]["when"].is_string(), does == "loads-part", "{problem}");
             if code == "bad-side-file" {
                 assert_eq!(
                     has_facts(summary.as_str().unwrap(), &[file, "0 bytes"]),

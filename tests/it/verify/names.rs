@@ -55,7 +55,7 @@ fn a_segment_under_a_short_name_is_not_found() {
     let found = report.problems.kept().iter().find(|f| f.code == Code::MisnamedFile);
     let found = found.unwrap_or_else(|| panic!("{}", told(&report)));
     assert_eq!(found.severity, Severity::Warning);
-    assert_eq!(found.steps[0].what, "name it 00000000000000000002.log");
+    assert_eq!(found.fixes[0].action, "name it 00000000000000000002.log");
     assert!(!refused(&report));
 }
 

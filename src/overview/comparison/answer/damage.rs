@@ -6,7 +6,7 @@ use crate::compare::{WrongHeader, changes_from};
 use crate::diagnosis::cut_before;
 use crate::ids::{NodeId, Offset};
 use crate::image::State;
-use crate::problem::{Code, Problem, Severity, Step};
+use crate::problem::{Code, Fix, Problem, Severity};
 use crate::text::{listed, shell_word};
 use crate::verify::{self, Does, hindrances};
 
@@ -25,7 +25,7 @@ impl<'a> Names<'a> {
                 "restore the header at offset {offset} from an intact copy: `dd conv=notrunc bs=1 count={count} \
                  skip={intact_position} seek={position} {from} {to}`"
             );
-            Step { when: None, what }
+            Fix::new(what)
         };
         let answer = Answer::new(Severity::Error, words).repairs(&copies);
         let answer = answer
@@ -170,7 +170,7 @@ impl<'a> Names<'a> {
     }
 
     /// How nodes get their log again: from the leader, if the others can elect one.
-    pub(super) fn refilled(&self, copies: &[usize]) -> Vec<Step> {
+    pub(super) fn refilled(&self, copies: &[usize]) -> Vec<Fix> {
         let (folders, names) = (self.folders(copies), self.names(copies));
         if self.others(copies) < self.cluster.election.needed {
             let what = format!(
@@ -178,11 +178,11 @@ impl<'a> Names<'a> {
                 self.folder(self.best())
             );
             let save = format!("save a copy of {folders}");
-            return [save, what].map(|what| Step { when: None, what }).into();
+            return [save, what].map(|what| Fix::new(what)).into();
         }
         let it = if copies.len() == 1 { "it copies" } else { "they copy" };
         let led = format!("move {folders} out of the log directory, then start {names}: {it} the log from the leader");
         let leaderless = "start the others first; do not start a node with an empty directory".to_owned();
-        vec![Step { when: Some(Step::LED), what: led }, Step { when: Some(Step::LEADERLESS), what: leaderless }]
+        vec![Fix::new(led).when(Fix::LED), Fix::new(leaderless).when(Fix::LEADERLESS)]
     }
 }

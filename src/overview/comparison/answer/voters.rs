@@ -3,7 +3,7 @@
 use super::{Answer, Names};
 use crate::compare::changes_from;
 use crate::ids::{NodeId, Offset};
-use crate::problem::{Severity, Step};
+use crate::problem::{Fix, Severity};
 
 impl Names<'_> {
     /// The offset after the last record of a copy.
@@ -37,7 +37,7 @@ impl Names<'_> {
                     "format node {node} again with --no-initial-controllers, and start the other voters first"
                 ))
                 .step_when(
-                    Step::LED,
+                    Fix::LED,
                     "start it and run add-controller, after remove-controller if it was a voter before",
                 );
         Some(answer)

@@ -1,0 +1,250 @@
+//! Command lines for the admin tools in Kafka's `bin` directory. No other module spells them out.
+//!
+//! The options are those of Kafka 4.4. Whether a release has a command at all is for the caller to check.
+
+use crate::ids::{NodeId, Uuid};
+use crate::problem::Command;
+
+/// Where the admin tools can connect, as `host:port`. A command shows `HOST:PORT` in place of an unknown address.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Endpoints {
+    /// A broker, preferably one that is up.
+    pub broker: Option<String>,
+    /// The voters. The log has their addresses from Kafka 3.7 on, which also added `--bootstrap-controller` (KIP-919).
+    pub controllers: Vec<String>,
+}
+
+/// One run of an admin tool. Names are raw: nothing is quoted for a shell.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AdminCommand {
+    UnregisterBroker(NodeId),
+    /// Needs metadata.version 4.4-IV2 (KIP-1312).
+    UnregisterController(NodeId),
+    /// Only a patched Kafka has it (KAFKA-20395).
+    DecommissionController(NodeId),
+    /// Runs on the new voter, whose id and listeners it reads from `server.properties` (KIP-853).
+    AddController,
+    /// Removes the voter with this id and directory id (KIP-853).
+    RemoveController(NodeId, Uuid),
+    /// Shows the leader, and how far each replica of the metadata log lags.
+    DescribeQuorum,
+    /// Raises metadata.version to that of a release, such as `3.9`.
+    UpgradeMetadata(String),
+    /// Sets features to these levels.
+    UpdateFeatures(FeatureUpdate, Vec<(String, i16)>),
+    /// Changes configs, quotas or SCRAM credentials.
+    AlterConfigs(ConfigChange),
+    /// Elects a replica that is out of sync as the leader of this topic's partition.
+    ElectUnclean(String, i32),
+    /// Elects the preferred leaders of the partitions in this JSON file.
+    ElectPreferred(String),
+    /// Starts the reassignment in this JSON file, also while another one is under way.
+    Reassign(String),
+    CreateTopic(String, TopicLayout),
+    /// Grows a topic to `partitions`. The assignment, as in [`TopicLayout::Assignment`], covers the old partitions too.
+    AddPartitions {
+        topic: String,
+        partitions: usize,
+        assignment: Option<String>,
+    },
+    DeleteTopic(String),
+    AddAcl(AclBinding),
+    /// Removes an ACL, with all its duplicates.
+    RemoveAcl(AclBinding),
+    /// Formats those log directories in `server.properties` that are still empty, with this cluster id.
+    FormatStorage(String),
+    /// Prints a new cluster id.
+    RandomUuid,
+}
+
+/// The direction of a feature update.
+// Kafka: FeatureUpdate.UpgradeType.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FeatureUpdate {
+    Upgrade,
+    SafeDowngrade,
+    UnsafeDowngrade,
+}
+
+/// The options of `kafka-configs.sh --alter`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ConfigChange {
+    /// Entity types, such as `topics`, each with a name; `None` is the default entity. A quota can have two.
+    pub entity: Vec<(&'static str, Option<String>)>,
+    /// Keys and values. A value with a comma is put in brackets; one with brackets of its own needs `set_file`.
+    pub set: Vec<(String, String)>,
+    /// A properties file with keys and values.
+    pub set_file: Option<String>,
+    pub delete: Vec<String>,
+    /// Whether to send it to the controllers, which accept it even if no broker is up.
+    pub to_controllers: bool,
+}
+
+impl ConfigChange {
+    /// Deletes one key of an entity.
+    pub fn delete(entity_type: &'static str, name: Option<&str>, key: &str) -> Self {
+        Self { entity: vec![(entity_type, name.map(str::to_owned))], delete: vec![key.to_owned()], ..Self::default() }
+    }
+
+    /// Sets one key of an entity.
+    pub fn set(entity_type: &'static str, name: Option<&str>, key: &str, value: &str) -> Self {
+        let set = vec![(key.to_owned(), value.to_owned())];
+        Self { entity: vec![(entity_type, name.map(str::to_owned))], set, ..Self::default() }
+    }
+}
+
+/// The partitions and replicas of a new topic.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TopicLayout {
+    /// The brokers of each partition: `1:2,2:3`.
+    Assignment(String),
+    Counts {
+        partitions: usize,
+        replicas: usize,
+    },
+}
+
+/// An ACL in the terms of `kafka-acls.sh`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AclBinding {
+    /// The option for the resource type, such as `--topic`, and the resource's name. `--cluster` takes no name.
+    pub resource: (&'static str, Option<String>),
+    pub is_prefixed: bool,
+    pub allows: bool,
+    pub principal: String,
+    pub host: String,
+    /// As the tool spells it: `DescribeConfigs`.
+    pub operation: &'static str,
+}
+
+impl AdminCommand {
+    /// The command line for a cluster with these endpoints.
+    pub fn command(&self, endpoints: &Endpoints) -> Command {
+        let controllers = endpoints.controllers.join(",");
+        let connection = match self {
+            Self::AlterConfigs(change) if change.to_controllers => {
+                ["--bootstrap-controller", endpoints.controllers.first().map_or("HOST:9093", String::as_str)]
+            }
+            // The brokers may be down, and so may any one voter.
+            Self::AddController | Self::RemoveController(..) | Self::DescribeQuorum if !controllers.is_empty() => {
+                ["--bootstrap-controller", &controllers]
+            }
+            _ => ["--bootstrap-server", endpoints.broker.as_deref().unwrap_or("HOST:9092")],
+        };
+        Command {
+            argv: self.argv(&connection),
+            needs_leader: !matches!(self, Self::FormatStorage(_) | Self::RandomUuid),
+        }
+    }
+
+    /// The tool and its arguments, with `connection` where the tool expects `--bootstrap-server HOST:PORT`.
+    pub fn argv(&self, connection: &[&str]) -> Vec<String> {
+        let tool = |name| Argv::default().words(&[name]).words(connection);
+        let cluster = |action| Argv::default().words(&["kafka-cluster.sh", action]).words(connection);
+        let storage = |action| Argv::default().words(&["kafka-storage.sh", action]);
+        let quorum = || tool("kafka-metadata-quorum.sh");
+        let election = |kind| tool("kafka-leader-election.sh").option("--election-type", kind);
+        let topics = |action| tool("kafka-topics.sh").words(&[action]);
+        // Kafka: TopicCommand takes the name of an existing topic as a regular expression.
+        let pattern = |topic: &str| topic.replace('.', "[.]");
+        let argv = match self {
+            Self::UnregisterBroker(id) => cluster("unregister").option("--id", id),
+            Self::UnregisterController(id) => cluster("unregister-controller").option("--id", id),
+            Self::DecommissionController(id) => cluster("decommission-controller").option("--controller-id", id),
+            Self::AddController => quorum().option("--command-config", "server.properties").words(&["add-controller"]),
+            Self::RemoveController(id, directory) => quorum()
+                .words(&["remove-controller"])
+                .option("--controller-id", id)
+                .option("--controller-directory-id", directory),
+            Self::DescribeQuorum => quorum().words(&["describe", "--replication"]),
+            Self::UpgradeMetadata(release) => {
+                tool("kafka-features.sh").words(&["upgrade"]).option("--metadata", release)
+            }
+            Self::UpdateFeatures(update, levels) => {
+                let argv = tool("kafka-features.sh").words(match update {
+                    FeatureUpdate::Upgrade => &["upgrade"],
+                    FeatureUpdate::SafeDowngrade => &["downgrade"],
+                    FeatureUpdate::UnsafeDowngrade => &["downgrade", "--unsafe"],
+                });
+                levels.iter().fold(argv, |argv, (name, level)| argv.option("--feature", format!("{name}={level}")))
+            }
+            Self::AlterConfigs(change) => tool("kafka-configs.sh").config_change(change),
+            Self::ElectUnclean(topic, partition) => {
+                election("unclean").option("--topic", topic).option("--partition", partition)
+            }
+            Self::ElectPreferred(file) => election("preferred").option("--path-to-json-file", file),
+            Self::Reassign(file) => tool("kafka-reassign-partitions.sh")
+                .words(&["--execute", "--additional"])
+                .option("--reassignment-json-file", file),
+            Self::CreateTopic(topic, layout) => {
+                let argv = topics("--create").option("--topic", topic);
+                match layout {
+                    TopicLayout::Assignment(brokers) => argv.option("--replica-assignment", brokers),
+                    TopicLayout::Counts { partitions, replicas } => {
+                        argv.option("--partitions", partitions).option("--replication-factor", replicas)
+                    }
+                }
+            }
+            Self::AddPartitions { topic, partitions, assignment } => topics("--alter")
+                .option("--topic", pattern(topic))
+                .option("--partitions", partitions)
+                .optional("--replica-assignment", assignment.as_ref()),
+            Self::DeleteTopic(topic) => topics("--delete").option("--topic", pattern(topic)),
+            Self::AddAcl(acl) => tool("kafka-acls.sh").words(&["--add"]).acl(acl),
+            Self::RemoveAcl(acl) => tool("kafka-acls.sh").words(&["--remove"]).acl(acl),
+            Self::FormatStorage(cluster_id) => storage("format")
+                .option("--config", "server.properties")
+                .option("--cluster-id", cluster_id)
+                .words(&["--ignore-formatted"]),
+            Self::RandomUuid => storage("random-uuid"),
+        };
+        argv.0
+    }
+}
+
+#[derive(Default)]
+struct Argv(Vec<String>);
+
+impl Argv {
+    fn words(mut self, words: &[&str]) -> Self {
+        self.0.extend(words.iter().map(|word| (*word).to_owned()));
+        self
+    }
+
+    /// A value that starts with `-`, as one id in 64 does, is joined with `=` so that it is not parsed as an option.
+    fn option(self, name: &str, value: impl ToString) -> Self {
+        let value = value.to_string();
+        if value.starts_with('-') { self.words(&[&format!("{name}={value}")]) } else { self.words(&[name, &value]) }
+    }
+
+    fn optional(self, name: &str, value: Option<impl ToString>) -> Self {
+        value.into_iter().fold(self, |argv, value| argv.option(name, value))
+    }
+
+    fn config_change(self, change: &ConfigChange) -> Self {
+        let argv = change.entity.iter().fold(self.words(&["--alter"]), |argv, (entity_type, name)| match name {
+            Some(name) => argv.option("--entity-type", entity_type).option("--entity-name", name),
+            None => argv.option("--entity-type", entity_type).words(&["--entity-default"]),
+        });
+        let pair = |(key, value): &(String, String)| {
+            if value.contains(',') { format!("{key}=[{value}]") } else { format!("{key}={value}") }
+        };
+        let list = |items: &[String]| (!items.is_empty()).then(|| items.join(","));
+        argv.optional("--add-config", list(&change.set.iter().map(pair).collect::<Vec<_>>()))
+            .optional("--add-config-file", change.set_file.as_ref())
+            .optional("--delete-config", list(&change.delete))
+    }
+
+    fn acl(self, acl: &AclBinding) -> Self {
+        let permission = if acl.allows { "allow" } else { "deny" };
+        let argv = match &acl.resource {
+            (option, Some(name)) => self.option(option, name),
+            (option, None) => self.words(&[option]),
+        };
+        argv.option("--resource-pattern-type", if acl.is_prefixed { "prefixed" } else { "literal" })
+            .option(&format!("--{permission}-principal"), &acl.principal)
+            .option(&format!("--{permission}-host"), &acl.host)
+            .option("--operation", acl.operation)
+            .words(&["--force"])
+    }
+}
