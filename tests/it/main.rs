@@ -13,6 +13,11 @@ mod cases;
 mod cli;
 mod codegen;
 mod compare;
+#[allow(dead_code, reason = "the other test binary uses the rest")]
+#[path = "../demo/mod.rs"]
+mod demo;
+#[cfg(feature = "cli")]
+mod demo_sample;
 mod diagnosis;
 mod diff;
 mod every_kind;

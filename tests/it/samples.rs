@@ -1,7 +1,12 @@
 //! The samples and goldens themselves: that they are whole, as copied, and belong together.
 
 use crate::support::{files, samples, trees, walk};
-use std::path::Path;
+use std::path::{Path, PathBuf};
+
+/// The files that Kafka wrote. The demo has a script instead of goldens.
+fn written_by_kafka() -> impl Iterator<Item = PathBuf> {
+    walk(&samples()).into_iter().filter(|path| !path.starts_with(samples().join("demo")))
+}
 
 fn is_metadata(path: &Path) -> bool {
     let name = path.file_name().unwrap().to_str().unwrap();
@@ -15,7 +20,7 @@ fn is_metadata(path: &Path) -> bool {
 
 #[test]
 fn every_metadata_file_has_kafkas_reading_and_every_reading_its_file() {
-    let metadata: Vec<_> = walk(&samples()).into_iter().filter(|path| is_metadata(path)).collect();
+    let metadata: Vec<_> = written_by_kafka().filter(|path| is_metadata(path)).collect();
     assert_eq!(metadata.len(), 58);
     for kind in ["records.jsonl", "dump.txt"] {
         let mut read: Vec<_> = files(kind).into_iter().map(|file| file.sample).collect();
@@ -40,10 +45,7 @@ fn dumps_name_the_file_relative_to_its_own_folder() {
 /// A checkout that translates line ends or drops a file makes every other comparison meaningless.
 #[test]
 fn sizes_add_up_to_what_the_clusters_wrote() {
-    let bytes: u64 = walk(&samples())
-        .into_iter()
-        .filter(|path| !path.ends_with("README.md"))
-        .map(|path| path.metadata().unwrap().len())
-        .sum();
+    let bytes: u64 =
+        written_by_kafka().filter(|path| !path.ends_with("README.md")).map(|path| path.metadata().unwrap().len()).sum();
     assert_eq!(bytes, 2_243_563);
 }

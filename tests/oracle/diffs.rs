@@ -162,6 +162,8 @@ fn between_any_two_checkpoints_of_the_samples_the_nodes_are_those_that_differ() 
         // Kafka's own reader of names takes no bootstrap.checkpoint.
         .filter(|path| path.extension().is_some_and(|e| e == "checkpoint"))
         .filter(|path| !path.ends_with("bootstrap.checkpoint"))
+        // The demo is at a level that Kafka 4.4.0 only knows as unstable.
+        .filter(|path| !path.starts_with(samples().join("demo")))
         .collect();
     let end = |path: &PathBuf| {
         let whole = open(path, None);

@@ -21,7 +21,12 @@ mod nodes;
 #[path = "../started/mod.rs"]
 mod started;
 
+#[allow(dead_code, reason = "the other test binary uses the rest")]
+#[path = "../demo/mod.rs"]
+mod demo;
+
 mod counts;
+mod demo_day;
 mod diffs;
 mod goldens;
 mod harness;

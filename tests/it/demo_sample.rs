@@ -1,0 +1,56 @@
+//! `sample-snapshots/demo` is what its script writes, and kraftlens finds the story in it and nothing else.
+
+use crate::cli::{json_of, kraftlens};
+use crate::demo;
+use crate::support::{samples, walk};
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::fs;
+
+const DEMO: &str = "sample-snapshots/demo";
+
+#[test]
+fn the_sample_is_what_the_script_writes() {
+    let dir = samples().join("demo");
+    let on_disk = || walk(&dir).into_iter().filter(|path| !path.ends_with("README.md"));
+    if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
+        on_disk().for_each(|path| fs::remove_file(path).unwrap());
+        demo::write(demo::SAMPLE, &dir);
+    }
+    let files = demo::files(demo::SAMPLE);
+    assert_eq!(on_disk().collect::<Vec<_>>(), files.keys().map(|path| dir.join(path)).collect::<Vec<_>>());
+    for (path, bytes) in &files {
+        assert!(fs::read(dir.join(path)).unwrap() == *bytes, "{} is stale: set KRAFTLENS_REWRITE=1", path.display());
+    }
+    assert!(files.values().map(Vec::len).sum::<usize>() < 3_000_000);
+}
+
+/// The codes of all errors and warnings in a JSON answer.
+fn alarms(answer: &Value) -> BTreeSet<&str> {
+    match answer {
+        Value::Object(_) if matches!(answer["severity"].as_str(), Some("error" | "warning")) => {
+            answer["code"].as_str().into_iter().collect()
+        }
+        Value::Object(fields) => fields.values().flat_map(alarms).collect(),
+        Value::Array(items) => items.iter().flat_map(alarms).collect(),
+        _ => BTreeSet::new(),
+    }
+}
+
+#[test]
+fn audit_finds_only_the_problems_of_the_story() {
+    let evening = json_of(&["audit", DEMO]);
+    assert_eq!(alarms(&evening), ["broker-down", "removable-controller", "static-config-drift"].into());
+    let leader = format!("{DEMO}/controller-3002");
+    for (time, expected) in [("09:30", None), ("10:45", Some("gone-controller")), ("11:00", None)] {
+        let answer = json_of(&["audit", &leader, "--at", time]);
+        assert_eq!(alarms(&answer), expected.into_iter().collect(), "at {time}");
+    }
+}
+
+#[test]
+fn the_old_controller_blocks_the_upgrade_until_it_is_decommissioned() {
+    let status =
+        |time| kraftlens(["preflight", DEMO, "metadata.version=34", "--reading", "patched", "--at", time]).status;
+    assert_eq!((status("10:45"), status("11:00")), (1, 0));
+}
