@@ -38,6 +38,10 @@ pub(crate) struct Common {
     #[arg(long, global = true)]
     pub(crate) reveal: bool,
 
+    /// Print no results, only errors; the exit status is the answer
+    #[arg(long, short, global = true)]
+    pub(crate) quiet: bool,
+
     /// Exit with status 2 when any data is damaged or unknown
     #[arg(long, global = true)]
     pub(crate) strict: bool,
@@ -90,6 +94,10 @@ pub(crate) struct Common {
     /// Set by Ctrl-C while a command runs at the prompt.
     #[arg(skip)]
     pub(crate) stop: Arc<AtomicBool>,
+
+    /// Set when results are being discarded: with --quiet, or after the reader closed the pipe.
+    #[arg(skip)]
+    pub(crate) is_unread: Arc<AtomicBool>,
 
     /// The schemas loaded from `--schema`.
     #[arg(skip)]

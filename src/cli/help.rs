@@ -60,7 +60,9 @@ only if files are damaged or a node cannot start safely.
 --strict gives 2 as soon as any data is damaged or unknown. A command that would
 say \"equal\" or \"yes\" also gives 2 when such data may hide the opposite.
 
-Results go to standard output, errors and notes to standard error.
+Results go to standard output, errors and notes to standard error. -q prints no
+results. A closed pipe (| head) does not change the status of a check. It gives
+0 for commands that only show something, and 141 for all others.
 ";
 
 /// Examples come before the options.

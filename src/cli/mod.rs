@@ -37,12 +37,14 @@ mod nodes;
 mod outcome;
 mod pager;
 mod pieces;
+mod pipe;
 mod preflight;
 mod progress;
 mod records;
 mod rehearsal;
 #[cfg(test)]
 mod schemas;
+mod selection;
 mod sheet;
 mod shell;
 mod signal;
@@ -54,7 +56,7 @@ mod when;
 
 use crate::error::{Error, ErrorKind};
 use crate::text::escape_sentence;
-use clap::error::ErrorKind as Unparsed;
+use clap::error::{ContextKind, ErrorKind as Unparsed};
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use common::{At, Common};
 use console::Console;
@@ -190,7 +192,7 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let read = matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)));
     let (mut cli, matches) = match read {
         Ok(read) => read,
-        Err(error) => return not_run(&error, &name, &words, console),
+        Err(error) => return not_run(error, &name, &words, console),
     };
     cli.common.is_last = true;
     console.color(cli.common.color);
@@ -199,13 +201,15 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let common = cli.common.clone();
     let is_paged = console.terminal && !common.no_pager && has_end(&matches);
     let mut pager = Pager::new(&mut *console.out, is_paged);
-    let mut paged = Console { out: &mut pager, err: &mut *console.err, ..*console };
+    let outlives_reader = pipe::has_verdict(&name) && has_end(&matches);
+    let mut out = pipe::Output::new(&mut pager, &common, outlives_reader);
+    let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = match settled {
         Ok(()) if is_before => Err(outcome::usage("--at goes after the command")),
         Ok(()) => headed(cli, is_text(&matches), &mut paged),
         Err(error) => Err(error),
     };
-    let ended = pager.end();
+    let ended = pipe::ignore_closed(pager.end());
     let answer = answer.and_then(|outcome| Ok(ended.map(|()| outcome)?));
     let makes_no_sense = |error: &Error| error.is_nowhere() || matches!(error.kind(), ErrorKind::Usage(_));
     let is_misplaced = matches!(&answer, Err(Failure::Cannot(error)) if makes_no_sense(error));
@@ -234,7 +238,7 @@ fn path(matches: &ArgMatches) -> &Path {
 }
 
 /// Handles `--help`, `--version` and usage errors.
-fn not_run(error: &clap::Error, name: &str, words: &[String], console: &mut Console<'_>) -> u8 {
+fn not_run(mut error: clap::Error, name: &str, words: &[String], console: &mut Console<'_>) -> u8 {
     let answer = match error.kind() {
         Unparsed::DisplayHelp => {
             let is_long = words.iter().any(|word| word == "--help");
@@ -251,13 +255,17 @@ fn not_run(error: &clap::Error, name: &str, words: &[String], console: &mut Cons
             return outcome::CANNOT;
         }
         _ => {
-            outcome::refuse(error, name, console.err);
+            // clap suggests passing an unknown option as a value, after `--`. Nobody has a file called --json.
+            if error.get(ContextKind::InvalidArg).is_some_and(|arg| arg.to_string().starts_with("--")) {
+                error.remove(ContextKind::Suggested);
+            }
+            outcome::refuse(&error, name, console.err);
             hint_misplaced(words, console);
             return outcome::CANNOT;
         }
     };
     let written = console.out.write_all(answer.as_bytes()).and_then(|()| console.out.flush());
-    written.map_or_else(|error| outcome::unwritten(&error, console.err), |()| outcome::ANSWERED)
+    written.map_or_else(|error| outcome::unwritten(&error, "help", console.err), |()| outcome::ANSWERED)
 }
 
 /// Whether the output is finite, so that it can be paged.

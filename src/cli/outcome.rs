@@ -2,6 +2,7 @@
 
 use super::common::Common;
 use super::console::Console;
+use super::pipe;
 use super::unread::closed_words;
 use crate::error::{Denied, Error, ErrorKind, Place};
 use crate::problem::{Problem, Problems, Severity};
@@ -82,12 +83,12 @@ pub(crate) fn usage(what: impl Into<String>) -> Failure {
 ///
 /// `command` is the one that was run, empty for none.
 pub(crate) fn finish(answer: Answer, command: &str, common: &Common, console: &mut Console<'_>) -> u8 {
-    let flushed = console.out.flush();
+    let flushed = pipe::ignore_closed(console.out.flush());
     print_notes(common, console.err);
     let answer = answer.and_then(|outcome| Ok(flushed.map(|()| outcome)?));
     match answer {
         Ok(outcome) => closing(&outcome, common, console.terminal, console.err),
-        Err(Failure::Write(error)) => unwritten(&error, console.err),
+        Err(Failure::Write(error)) => unwritten(&error, command, console.err),
         Err(Failure::Cannot(error)) => {
             complain(&error, console.err);
             if let ErrorKind::Usage(_) = error.kind() {
@@ -99,10 +100,9 @@ pub(crate) fn finish(answer: Answer, command: &str, common: &Common, console: &m
 }
 
 /// The exit status where the output cannot be written.
-pub(crate) fn unwritten(error: &io::Error, err: &mut dyn Write) -> u8 {
-    // The reader closed the pipe, as `head` does.
+pub(crate) fn unwritten(error: &io::Error, command: &str, err: &mut dyn Write) -> u8 {
     if error.kind() == io::ErrorKind::BrokenPipe {
-        return ANSWERED;
+        return pipe::status_when_closed(command);
     }
     let _ = writeln!(err, "kraftlens: output: {error}");
     CANNOT

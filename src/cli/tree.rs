@@ -200,7 +200,7 @@ impl<'a> Text<'a> {
     /// Writes a topic's children directly. Creating nodes for millions of partitions would be slower than printing
     /// them.
     fn topic(&self, by: TopicsBy, topic: &'a Topic, depth: usize, out: &mut String) {
-        let fields = shown(Kind::Partition);
+        let fields: Vec<_> = Kind::Partition.compared_fields().collect();
         self.tree.state().image().records().prefetch_partitions([topic]);
         let mut object = None;
         for partition in partitions(topic) {
@@ -228,7 +228,7 @@ impl<'a> Text<'a> {
     fn leaf(&self, node: &Node, depth: usize, begin: usize, out: &mut String) {
         match (self.tree.object(node), node) {
             (Some(object), Node::Partition(..) | Node::Object(_) | Node::DecommissionedController(_)) => {
-                self.fields(&object, &shown(object.id().kind()), depth, begin, out);
+                self.fields(&object, &Vec::from_iter(object.id().kind().compared_fields()), depth, begin, out);
             }
             // The name or the id of a topic, or our version.
             _ => out.add(&escape(&self.tree.note(node).words)).push('\n'),
@@ -266,11 +266,6 @@ impl<'a> Text<'a> {
         }
         out.push('\n');
     }
-}
-
-/// The fields shown in the tree: those that are neither derived nor part of the object's name.
-fn shown(kind: Kind) -> Vec<&'static Field> {
-    kind.fields().filter(|field| !field.is_derived() && !field.identity).collect()
 }
 
 fn indent(depth: usize, out: &mut String) {

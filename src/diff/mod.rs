@@ -15,11 +15,10 @@ mod select;
 pub use news::{Digest, News, sentence, standing};
 pub use other_cluster::are_of_two_clusters;
 pub use risk::{Danger, Risk, RiskCode, Risks};
-pub use select::{Selection, Word};
+pub use select::{Selection, Term};
 
 use crate::image::{Change, Image, State};
-use crate::model::{self, About, FieldChange, Id, Kind, Object, Part, Value, changes};
-use crate::record::Text;
+use crate::model::{self, FieldChange, Id, Kind, Object, Part, Value, changes};
 use crate::source::RecordRef;
 use crate::text::named;
 use pairs::{Pair, States};
@@ -69,18 +68,12 @@ impl Difference {
 
     /// The object in query syntax, unescaped: `partition:orders-3`.
     pub fn query(&self) -> String {
-        let topic = self.topic.as_ref().map(|name| Text::new(name.as_bytes()));
-        About { kind: Some(self.kind()), id: Some(self.id.clone()), topic, ..About::default() }.query()
+        self.id.notation(self.topic.as_deref())
     }
 
     /// An unescaped description: `partition orders-3`.
     pub fn words(&self) -> String {
         self.id.words(self.topic.as_deref())
-    }
-
-    /// Whether the change is incidental rather than intended.
-    pub fn is_volatile(&self) -> bool {
-        self.kind().is_volatile() || self.action == Action::Renumbered
     }
 
     pub fn field(&self, name: &str) -> Option<&FieldChange> {
@@ -106,7 +99,7 @@ pub fn diff<E>(
     /// Pairs per round: enough to keep all cores busy without using much memory.
     const AT_ONCE: usize = 1 << 10;
     let states = States { before: before.image(), after: after.image() };
-    let wanted = |kind: &Kind| kind.is_compared() && selection.may_take(*kind);
+    let wanted = |kind: &Kind| kind.is_compared() && selection.can_select(*kind);
     let mut pairs = states.pairs(Kind::ALL.iter().copied().filter(wanted).collect());
     let mut compared: Vec<Option<Difference>> = Vec::new();
     loop {

@@ -1,99 +1,125 @@
-//! Selects differences by object and field.
+//! Selections of objects and fields: the meaning of `--only` and `--ignore`.
 
 use super::other_cluster::by_name;
 use super::{Action, Difference};
-use crate::model::{FieldChange, Id, Kind, Object, PathPart, Query};
+use crate::model::{About, FieldChange, Id, Kind, Object, Query};
 use crate::text::distance;
 use std::str::FromStr;
 
 /// One term of a selection.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Word {
-    /// Every field of the objects in Kafka's image tree, except the provenance.
+pub enum Term {
+    /// `settings`: what an administrator sets. Topics, partitions and their replicas, dynamic and static configs,
+    /// quotas, ACLs, SCRAM credentials and feature levels.
+    Settings,
+    /// `image`: every field of the objects in Kafka's image tree, except the provenance.
     Image,
     Objects(Query),
-    /// A field, or a part of one: `features.metadata.version`.
+    /// A field of any object, or a part of one: `isr`, `features.metadata.version`.
     Field(String),
 }
 
-impl FromStr for Word {
+fn compared_kinds() -> impl Iterator<Item = Kind> {
+    Kind::ALL.iter().copied().filter(|kind| kind.is_compared())
+}
+
+/// Fails for a term that can match nothing in any cluster.
+impl FromStr for Term {
     type Err = String;
 
-    fn from_str(word: &str) -> Result<Self, String> {
-        /// The top-level directories that diffs cover.
-        const ROOTS: [&str; 3] = ["image", "quorum", "static-configs"];
-        let compared = || Kind::ALL.iter().copied().filter(|kind| kind.is_compared());
-        let fields = || compared().flat_map(Kind::fields).filter(|field| !field.is_derived() && !field.identity);
-        let near = |word: &str, known: &mut dyn Iterator<Item = &'static str>| {
-            let near = known.filter_map(|known| Some((distance(word, known)?, known))).min();
-            near.map_or_else(String::new, |(_, known)| format!("; did you mean {known}?"))
-        };
-        match word.parse::<Query>().map_err(|error| error.to_string())? {
-            _ if word == "image" => return Ok(Self::Image),
+    fn from_str(text: &str) -> Result<Self, String> {
+        match text {
+            "" => return Err("a value is empty".to_owned()),
+            "settings" => return Ok(Self::Settings),
+            "image" => return Ok(Self::Image),
+            _ => {}
+        }
+        match text.parse::<Query>().map_err(|error| error.to_string())? {
             // Elsewhere a bare word is a topic name, but here it is a field name.
-            Query::Named(Kind::Topic, name) if name == word => {}
-            Query::Kind(kind) if !kind.is_compared() => {}
-            Query::Path(path) => match path.first() {
-                Some(PathPart::Name(root)) if !ROOTS.contains(&root.as_str()) => {
-                    let near = near(root, &mut ROOTS.into_iter()).replace("mean ", "mean /");
-                    return Err(format!("nothing below /{root} is compared{near}"));
-                }
-                _ => return Ok(Self::Objects(Query::Path(path))),
-            },
-            query => return Ok(Self::Objects(query)),
+            Query::Named(Kind::Topic, name) if *name == *text => {}
+            query if compared_kinds().any(|kind| query.can_match(kind)) => return Ok(Self::Objects(query)),
+            _ => return Err(format!("{text} has no object of a cluster; `kraftlens help objects` lists them")),
         }
-        let group = word.split_once('.').map_or(word, |(group, _)| group);
-        if fields().any(|field| field.name == word || (field.name == group && field.has_parts())) {
-            return Ok(Self::Field(word.to_owned()));
+        let field = Self::Field(text.to_owned());
+        if compared_kinds().any(|kind| field.can_match(kind)) {
+            return Ok(field);
         }
-        let kinds = compared().flat_map(|kind| [kind.name(), kind.plural()]);
-        let near = near(word, &mut kinds.chain(fields().map(|field| field.name)).chain(["image"]));
-        Err(format!("{word} is neither a kind nor a field{near}; a topic is topic:NAME"))
+        let kinds = compared_kinds().flat_map(|kind| [kind.name(), kind.plural()]);
+        let fields = compared_kinds().flat_map(Kind::compared_fields).map(|field| field.name);
+        let known = kinds.chain(fields).chain(["settings", "image"]);
+        let nearest = known.filter_map(|known| Some((distance(text, known)?, known))).min();
+        let hint = nearest.map_or_else(String::new, |(_, known)| format!("; did you mean {known}?"));
+        Err(format!("{text} is neither a kind nor a compared field{hint}; a topic is topic:NAME"))
     }
 }
 
-impl Word {
-    fn takes(&self, difference: &Difference, object: &Object<'_>) -> bool {
-        let is = |id: &Id| match self {
-            Self::Image => id.is_in_kafkas_tree(),
-            Self::Objects(query) => query.fits(&object.about_as(id.clone())),
-            Self::Field(_) => false,
-        };
-        is(&difference.id) || difference.former.as_ref().is_some_and(is)
-    }
+/// Whether `name` is the field `whole`, or one of its parts.
+fn is_within(name: &str, whole: &str) -> bool {
+    name.strip_prefix(whole).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '#']))
+}
 
-    fn may_take(&self, kind: Kind) -> bool {
+impl Term {
+    fn can_match(&self, kind: Kind) -> bool {
         match self {
+            Self::Settings => matches!(
+                kind,
+                Kind::Feature
+                    | Kind::Topic
+                    | Kind::Partition
+                    | Kind::Config
+                    | Kind::StaticConfig
+                    | Kind::Quota
+                    | Kind::Acl
+                    | Kind::Scram
+            ),
             Self::Image => kind.is_in_kafkas_tree(),
-            Self::Objects(Query::Kind(own)) => kind == *own,
-            Self::Objects(_) => true,
+            Self::Objects(query) => query.can_match(kind),
+            Self::Field(name) => kind
+                .compared_fields()
+                .any(|field| name == field.name || (field.has_parts() && is_within(name, field.name))),
+        }
+    }
+
+    /// Whether the term covers the object itself, which includes its creation and removal.
+    fn covers(&self, about: &About<'_>) -> bool {
+        match self {
+            Self::Settings => about.kind.is_some_and(|kind| self.can_match(kind)),
+            Self::Image => about.id.as_ref().is_some_and(Id::is_in_kafkas_tree),
+            Self::Objects(query) => query.fits(about),
             Self::Field(_) => false,
         }
     }
 
-    fn is_field(&self) -> bool {
-        matches!(self, Self::Field(_))
+    /// Whether the term covers a field of an object. `covers_object` is the result of `covers`.
+    fn covers_field(&self, kind: Kind, field: &FieldChange, covers_object: bool) -> bool {
+        match self {
+            Self::Field(name) => is_within(&field.name, name),
+            // The controller decides the rest.
+            Self::Settings if kind == Kind::Partition => {
+                matches!(&*field.name, "replicas" | "addingReplicas" | "removingReplicas")
+            }
+            _ => covers_object,
+        }
     }
 
-    fn is_of(&self, field: &FieldChange) -> bool {
+    /// Whether the term asks for volatile objects of this kind, and does not just happen to include them.
+    fn targets(&self, kind: Kind) -> bool {
         match self {
-            Self::Field(own) => field
-                .name
-                .strip_prefix(own.as_str())
-                .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '#'])),
-            _ => false,
+            Self::Objects(Query::Path(path)) => path.len() > 1 && self.can_match(kind),
+            Self::Objects(query) => query.is_only(kind),
+            Self::Settings | Self::Image | Self::Field(_) => false,
         }
     }
 }
 
-/// The differences to include.
+/// Which objects and fields to include: those that any term of `only` covers and no term of `ignore` does.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Selection {
-    /// Keeps only what matches one of the object terms and one of the field terms, where given.
-    pub only: Vec<Word>,
-    /// Drops anything that matches one of these terms.
-    pub ignore: Vec<Word>,
+    /// Empty means everything.
+    pub only: Vec<Term>,
+    pub ignore: Vec<Term>,
     /// Includes values that change on their own: epochs, incarnation ids, the provenance, epoch leaders and ACL ids.
+    /// Without it they are included only if a term of `only` names them.
     pub volatile: bool,
     /// Compares by name, as for two different clusters, ignoring ids, epochs and addresses.
     pub by_name: bool,
@@ -104,48 +130,65 @@ impl Selection {
     /// configs.
     pub(crate) fn of_snapshot() -> Self {
         let kinds = [Kind::Quota, Kind::Scram, Kind::Feature, Kind::Voter, Kind::StaticConfig];
-        let kinds = kinds.into_iter().map(|kind| Word::Objects(Query::Kind(kind)));
-        Self {
-            only: [Word::Image].into_iter().chain(kinds).collect(),
-            ignore: Vec::new(),
-            volatile: true,
-            by_name: false,
-        }
+        let kinds = kinds.into_iter().map(|kind| Term::Objects(Query::Kind(kind)));
+        Self { only: [Term::Image].into_iter().chain(kinds).collect(), volatile: true, ..Self::default() }
     }
 
-    fn names_objects(&self) -> bool {
-        self.only.iter().any(|word| !word.is_field())
+    /// Whether it has no terms.
+    pub fn is_everything(&self) -> bool {
+        self.only.is_empty() && self.ignore.is_empty()
     }
 
-    /// Whether the selection can match objects of this kind.
-    pub(super) fn may_take(&self, kind: Kind) -> bool {
-        (!self.names_objects() || self.only.iter().any(|word| word.may_take(kind)))
-            && !self.ignore.contains(&Word::Objects(Query::Kind(kind)))
+    /// Whether it can include anything of an object of this kind.
+    pub fn can_select(&self, kind: Kind) -> bool {
+        (self.only.is_empty() || self.only.iter().any(|term| term.can_match(kind)))
+            && !self.ignore.contains(&Term::Objects(Query::Kind(kind)))
     }
 
-    fn takes_field(&self, field: &FieldChange, volatile: bool) -> bool {
-        let named = self.only.iter().any(|word| word.is_of(field));
-        (named || !self.only.iter().any(Word::is_field))
-            && (named || volatile || !field.volatile)
-            && !self.ignore.iter().any(|word| word.is_of(field))
+    /// Whether it includes the object itself. Fields are not considered: see [`Self::selects_field`].
+    pub fn selects(&self, about: &About<'_>) -> bool {
+        (self.only.is_empty() || self.only.iter().any(|term| term.covers(about)))
+            && !self.ignore.iter().any(|term| term.covers(about))
+    }
+
+    /// Whether it includes a field of an object, volatile or not. `settings` includes a partition's `replicas`, but not
+    /// its `leader`.
+    pub fn selects_field(&self, about: &About<'_>, field: &FieldChange) -> bool {
+        let covers = |term: &Term| about.kind.is_some_and(|kind| term.covers_field(kind, field, term.covers(about)));
+        (self.only.is_empty() || self.only.iter().any(covers)) && !self.ignore.iter().any(covers)
     }
 
     /// Reduces a difference to its selected parts, or `None` if nothing remains. `object` may be from either state.
     pub(super) fn narrow(&self, difference: Difference, object: &Object<'_>) -> Option<Difference> {
         let mut difference = if self.by_name { by_name(difference)? } else { difference };
-        let takes = |word: &Word| word.takes(&difference, object);
-        let named = self.only.iter().any(takes);
-        let is_wanted = (named || !self.names_objects()) && !self.ignore.iter().any(takes);
-        if !is_wanted || (difference.is_volatile() && !(named || self.volatile)) {
+        let kind = difference.kind();
+        let covers = |term: &Term| {
+            [Some(&difference.id), difference.former.as_ref()]
+                .into_iter()
+                .flatten()
+                .any(|id| term.covers(&object.about_as(id.clone())))
+        };
+        let [only, ignore] =
+            [&self.only, &self.ignore].map(|terms| Vec::from_iter(terms.iter().map(|term| (term, covers(term)))));
+        let volatile = self.volatile
+            || only.contains(&(&Term::Image, true))
+            || (kind.is_volatile() && only.iter().any(|(term, covers)| *covers && term.targets(kind)));
+        // An object that comes or goes is one change, whichever of its fields are selected.
+        let is_whole = difference.action != Action::Changed;
+        if (!volatile && (kind.is_volatile() || difference.action == Action::Renumbered))
+            || (is_whole && ignore.iter().any(|(_, covers)| *covers))
+        {
             return None;
         }
-        let image = self.only.contains(&Word::Image) && difference.id.is_in_kafkas_tree();
-        let volatile = self.volatile || difference.is_volatile() || image;
-        let had = difference.fields.len();
-        difference.fields.retain(|field| self.takes_field(field, volatile));
-        let names_fields = self.only.iter().any(Word::is_field);
-        let is_emptied = difference.fields.is_empty() && (had > 0 || names_fields);
-        let is_whole = difference.action != Action::Changed && !names_fields;
-        (is_whole || !is_emptied).then_some(difference)
+        difference.fields.retain(|field| {
+            let covers = |(term, covers): &(&Term, bool)| term.covers_field(kind, field, *covers);
+            let is_named =
+                || only.iter().any(|(term, _)| matches!(term, Term::Field(name) if is_within(&field.name, name)));
+            (only.is_empty() || only.iter().any(covers))
+                && (volatile || !field.volatile || is_named())
+                && !ignore.iter().any(covers)
+        });
+        let is_selected = only.is_empty() || only.iter().any(|(_, covers)| *covers);
+        ((is_whole && is_selected) || !difference.fields.is_empty()).then_some(difference)
     }
 }

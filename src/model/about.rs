@@ -1,11 +1,12 @@
 //! Identifies the object that a record refers to.
 
-use super::{Id, Kind, Object, Part};
+use super::{Id, Kind, Name, Object, Part, entity_name, mechanism_name};
 use crate::ids::{Epoch, Uuid};
 use crate::image::{Entity, Image, KRAFT_VERSION, Resource};
-use crate::kafka::codes::{AclPatternType, AclResourceType};
+use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
 use crate::record::{AccessControlEntryRecord, ControlRecord, MetadataRecord, Text};
 use crate::text::Append as _;
+use serde::Serialize;
 use std::borrow::Cow;
 use std::collections::HashMap;
 
@@ -42,13 +43,79 @@ impl<'l> Guarded<'l> {
     }
 
     // Kafka: StandardAuthorizerData.checkSection.
-    pub(super) fn holds(&self, kind: AclResourceType, name: &str) -> bool {
-        let own = self.name.bytes();
+    pub(super) fn holds(&self, kind: AclResourceType, name: &Name) -> bool {
+        let own = self.name.to_str();
         self.kind == kind
-            && match self.pattern {
-                AclPatternType::PREFIXED => name.as_bytes().starts_with(own),
-                _ => own == name.as_bytes() || own == b"*",
+            && match (self.pattern, &name.pattern) {
+                (AclPatternType::PREFIXED, Some(pattern)) => pattern.matches_prefix(&own),
+                (AclPatternType::PREFIXED, None) => name.starts_with(&*own),
+                _ => own == "*" || name.matches(&own),
             }
+    }
+}
+
+/// How every JSON and CSV row names an object. The keys that its kind does not have are left out.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ObjectKey {
+    /// A kind of tables.json.
+    pub kind: &'static str,
+    /// In the form that commands accept: `partition:orders-3`, `broker:2`, `config:TOPIC:orders/retention.ms`.
+    pub object: String,
+    /// Of a topic, its partitions and its configs. The topic id if the name is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub topic: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub partition: Option<i32>,
+    /// The id of a broker, controller or voter, or of the broker that reported a static config.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub node: Option<i32>,
+    /// Of a config: TOPIC, BROKER, GROUP, ...
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resource_type: Option<String>,
+    /// What a config belongs to (empty for the default), the entity of a quota, or the user of a credential.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
+    /// The key of a config or quota, a SCRAM mechanism, a feature's name, or the id of an ACL or token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+}
+
+impl ObjectKey {
+    /// `topic` is the name of the topic, for a topic or a partition. Nothing is escaped.
+    pub fn new(id: &Id, topic: Option<&str>) -> Self {
+        let mut key = Self { kind: id.kind().name(), object: id.notation(topic), ..Self::default() };
+        key.topic = id.topic().map(|id| topic.map_or_else(|| id.to_string(), str::to_owned));
+        match id {
+            Id::Partition(_, number) => key.partition = Some(*number),
+            Id::Broker(node) | Id::Controller(node) | Id::Voter(node) => key.node = Some(*node),
+            Id::StaticConfig(node, name) | Id::EffectiveConfig(node, name) => {
+                (key.node, key.name) = (Some(*node), Some(name.to_string()));
+            }
+            Id::Config(resource, name) => {
+                let kind = ConfigResourceType(resource.kind);
+                key.topic = (kind == ConfigResourceType::TOPIC).then(|| resource.name.to_string());
+                key.resource_type = Some(kind.readable().to_string());
+                (key.resource, key.name) = (Some(resource.name.to_string()), Some(name.to_string()));
+            }
+            Id::Quota(entity, name) => (key.resource, key.name) = (Some(entity_name(entity)), Some(name.to_string())),
+            Id::Scram(mechanism, user) => {
+                (key.resource, key.name) = (Some(user.to_string()), Some(mechanism_name(*mechanism)));
+            }
+            Id::Feature(_) | Id::Acl(_) | Id::Token(_) => key.name = Some(id.name(None)),
+            _ => {}
+        }
+        key
+    }
+}
+
+impl Id {
+    /// The object as commands accept it, unescaped: `partition:orders-3`, `producer-ids`. `topic` is the topic name, if
+    /// known.
+    pub fn notation(&self, topic: Option<&str>) -> String {
+        let topic = topic.map(|name| Text::new(name.as_bytes()));
+        About { kind: Some(self.kind()), id: Some(self.clone()), topic, ..About::default() }.query()
     }
 }
 

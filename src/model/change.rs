@@ -146,7 +146,7 @@ impl FieldChange {
 /// The fields that differ between two states of an object; all of them when it is in one state only.
 pub fn compare(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> Vec<FieldChange> {
     let mut changes = Vec::new();
-    for field in kind.fields().filter(|field| !field.is_derived() && !field.identity) {
+    for field in kind.compared_fields() {
         if before.zip(after).is_some_and(|(before, after)| field.is_same(before, after)) {
             continue;
         }

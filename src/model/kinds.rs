@@ -75,6 +75,11 @@ impl Kind {
         self.own_fields().iter().chain(origin)
     }
 
+    /// The fields that diffs compare: those that are neither derived nor part of the object's name.
+    pub fn compared_fields(self) -> impl Iterator<Item = &'static Field> {
+        self.fields().filter(|field| !field.is_derived() && !field.identity)
+    }
+
     /// Looks up a kind by its singular or plural name.
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|kind| kind.name() == name || kind.plural() == name)

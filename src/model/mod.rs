@@ -13,7 +13,7 @@ mod object;
 mod query;
 mod value;
 
-pub use about::{About, Guarded, TopicNames};
+pub use about::{About, Guarded, ObjectKey, TopicNames};
 pub use change::{FieldChange, ObjectChange, changes, compare};
 pub use derived::Derived;
 pub use fields::files::{SideFile, file_kind, lost_fields, origin_fields, place_fields, problem_fields};
@@ -21,5 +21,5 @@ pub use fields::{Field, Type};
 pub use kinds::{Id, Kind, NoField, entity_name, find, find_in, ids, ids_in, mechanism_name, static_configs};
 pub use line::{Form, Line};
 pub use object::{Object, Part};
-pub use query::{OBJECTS, PathPart, Query, near, paths};
+pub use query::{Name, OBJECTS, Query, near, paths};
 pub use value::{Fields, Keep, Named, Put, Sink, TextLine, Value, directory_name, version_range};

@@ -1,9 +1,9 @@
 //! The object query syntax shared by all commands: `broker:3`, `topic:orders`, `configs`,
 //! `/image/topics/byName/orders/3`.
 
-use super::{About, Id, Kind, Object, TopicNames, entity_name};
+use super::{About, Id, Kind, Object, TopicNames, entity_name, find_in, ids_in};
 use crate::ids::Uuid;
-use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, Resource, State};
+use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State};
 use crate::kafka::codes::{AclResourceType, ConfigResourceType};
 use crate::record::Text;
 use crate::text::path::{Component, split};
@@ -23,74 +23,123 @@ Objects:
   static-config:3/log.dirs        a key of the configuration file of broker 3
   acl:topic:payments              the ACLs that apply to a topic, group, ...
   feature:metadata.version, acl:ID, token:ID, voter:3, quota:user=alice, ...
-  brokers, voters, epoch-leaders  all of a kind; any kind of `kraftlens list`
-  /image/topics/byName/orders/*   entries of the tree, with wildcards";
+  topics, brokers, acls           all of a kind, with what belongs to them
+  /image/topics/byName/orders/3   an entry of the tree, and all below it
+
+Names take the wildcards * ? and {a,b}: 'topic:pay*', 'config:TOPIC:*'.";
 
 /// A selection of objects.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Query {
     Anything,
-    /// All objects of a kind.
+    /// All objects of a kind, and everything that belongs to them.
     Kind(Kind),
     /// A named object and everything that belongs to it. The name is that of [`Id::name`], or its part before or after
     /// a slash.
-    Named(Kind, String),
+    Named(Kind, Name),
     /// A partition of a topic by name or id.
-    Partition(String, i32),
+    Partition(Name, i32),
     /// The ACLs that match a resource by name, prefix or `*`.
-    Acls(AclResourceType, String),
+    Acls(AclResourceType, Name),
     /// Everything related to a user.
-    User(String),
+    User(Name),
     /// The quotas of a client id.
-    Client(String),
+    Client(Name),
     /// The nodes that match a path, and their descendants.
-    Path(Vec<PathPart>),
+    Path(Vec<Name>),
 }
 
-/// A component of a path.
+/// A name in a query, possibly with wildcards. It dereferences to the text as typed; `From` takes a text literally.
 #[derive(Clone, Debug, PartialEq)]
-pub enum PathPart {
-    /// An exact name.
-    Name(String),
-    /// This name, or any name that matches the pattern.
-    Like(String, Pattern),
+pub struct Name {
+    text: String,
+    pub(super) pattern: Option<Pattern>,
 }
 
-impl PathPart {
-    fn fits(&self, name: &str) -> bool {
-        match self {
-            Self::Name(own) => own == name,
-            Self::Like(own, pattern) => own == name || pattern.matches(name),
-        }
+impl Name {
+    fn parse(text: &str) -> Self {
+        Self { text: text.to_owned(), pattern: Pattern::new(text) }
     }
+
+    pub(super) fn matches(&self, name: &str) -> bool {
+        self.text == name || self.pattern.as_ref().is_some_and(|pattern| pattern.matches(name))
+    }
+
+    /// Whether it matches an [`Id::name`], or its part before or after a slash.
+    fn matches_part(&self, name: &str) -> bool {
+        let mut cuts = name.match_indices('/').map(|(index, _)| name.split_at(index));
+        // A wildcard for a resource must not run on into the key.
+        ((self.contains('/') || !name.contains('/')) && self.matches(name))
+            || cuts.any(|(owner, key)| self.matches(owner) || self.matches(key.get(1..).unwrap_or_default()))
+    }
+}
+
+impl<T: Into<String>> From<T> for Name {
+    fn from(text: T) -> Self {
+        Self { text: text.into(), pattern: None }
+    }
+}
+
+impl std::ops::Deref for Name {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        &self.text
+    }
+}
+
+/// The places in the tree that hold objects of a state, whether or not there are any.
+const PLACES: &[(&[&str], Kind)] = &[
+    (&["image", "provenance"], Kind::Provenance),
+    (&["image", "features"], Kind::Feature),
+    (&["image", "cluster", "brokers"], Kind::Broker),
+    (&["image", "cluster", "controllers"], Kind::Controller),
+    (&["image", "topics", "byName"], Kind::Topic),
+    (&["image", "topics", "byId"], Kind::Topic),
+    (&["image", "topics", "byName"], Kind::Partition),
+    (&["image", "topics", "byId"], Kind::Partition),
+    (&["image", "configs"], Kind::Config),
+    (&["image", "clientQuotas"], Kind::Quota),
+    (&["image", "producerIds"], Kind::ProducerIds),
+    (&["image", "acls", "byId"], Kind::Acl),
+    (&["image", "scram"], Kind::Scram),
+    (&["image", "delegationToken"], Kind::Token),
+    (&["quorum", KRAFT_VERSION], Kind::Feature),
+    (&["quorum", "voters"], Kind::Voter),
+    (&["quorum", "epoch-leaders"], Kind::EpochLeader),
+    (&["quorum", "zk-migration"], Kind::ZkMigration),
+    (&["static-configs"], Kind::StaticConfig),
+];
+
+/// The places that are above or below a path.
+fn places(path: &[Name]) -> impl Iterator<Item = &'static (&'static [&'static str], Kind)> {
+    PLACES.iter().filter(|(place, _)| path.iter().zip(*place).all(|(part, name)| part.matches(name)))
 }
 
 impl Query {
     /// Parses a tree path.
     pub fn path(text: &str) -> Self {
         let part = |component| match component {
-            Component::Exact(name) => PathPart::Name(name),
-            Component::Typed(name) => match Pattern::new(&name) {
-                Some(pattern) => PathPart::Like(name, pattern),
-                None => PathPart::Name(name),
-            },
+            Component::Exact(name) => Name::from(name),
+            Component::Typed(name) => Name::parse(&name),
         };
         let mut path: Vec<_> = split(text.strip_suffix("...").unwrap_or(text)).into_iter().map(part).collect();
         // Some objects have several nodes.
         match path.as_slice() {
-            [PathPart::Name(first), ..] if first == "decommissioned" => {
-                let controllers = ["image", "cluster", "controllers"].map(|name| PathPart::Name(name.to_owned()));
-                path.splice(..1, controllers);
+            [first, ..] if &**first == "decommissioned" => {
+                path.splice(..1, ["image", "cluster", "controllers"].map(Name::from));
             }
-            [_, PathPart::Name(topics), _, _, PathPart::Name(field)]
-                if topics == "topics" && field.parse::<i32>().is_err() =>
-            {
+            [_, topics, _, _, field] if &**topics == "topics" && !is_number(field) => {
                 path.pop();
             }
             _ => {}
         }
         Self::Path(path)
     }
+}
+
+fn is_number(name: &Name) -> bool {
+    name.pattern.is_some() || name.parse::<i32>().is_ok()
 }
 
 /// The error for an invalid query.
@@ -116,13 +165,13 @@ impl FromStr for Query {
         let Some((kind, name)) = text.split_once([':', ' ']).map(|(kind, name)| (kind, name.trim())) else {
             return Ok(match Kind::named(text) {
                 Some(kind) => Self::Kind(kind),
-                None if matches!(text, METADATA_VERSION | KRAFT_VERSION) => Self::Named(Kind::Feature, text.to_owned()),
-                None => Self::Named(Kind::Topic, text.to_owned()),
+                None if matches!(text, METADATA_VERSION | KRAFT_VERSION) => Self::Named(Kind::Feature, text.into()),
+                None => Self::Named(Kind::Topic, Name::parse(text)),
             });
         };
         match kind {
-            "user" => return Ok(Self::User(name.to_owned())),
-            "client" => return Ok(Self::Client(name.to_owned())),
+            "user" => return Ok(Self::User(Name::parse(name))),
+            "client" => return Ok(Self::Client(Name::parse(name))),
             _ => {}
         }
         let Some(kind) = Kind::named(&kind.to_ascii_lowercase()) else {
@@ -135,38 +184,61 @@ impl FromStr for Query {
             }));
         };
         let wrong = |as_in: &str| Err(NoQuery(format!("there is no {kind} {name}; write it as in {as_in}")));
+        let parsed = Name::parse(name);
         match kind {
             _ if name.is_empty() => Ok(Self::Kind(kind)),
-            Kind::Partition => {
-                let parts = name.rsplit_once(['-', '/']).and_then(|(topic, n)| Some((topic, n.parse().ok()?)));
-                match parts {
-                    Some((topic, number)) => Ok(Self::Partition(topic.to_owned(), number)),
-                    None => wrong("partition:orders-3"),
-                }
-            }
-            Kind::Broker | Kind::Controller | Kind::Voter | Kind::EpochLeader if name.parse::<i32>().is_err() => {
+            Kind::Partition => match name.rsplit_once(['-', '/']).and_then(|(topic, n)| Some((topic, n.parse().ok()?)))
+            {
+                Some((topic, number)) => Ok(Self::Partition(Name::parse(topic), number)),
+                None if parsed.pattern.is_some() => Ok(Self::Named(kind, parsed)),
+                None => wrong("partition:orders-3"),
+            },
+            Kind::Broker | Kind::Controller | Kind::Voter | Kind::EpochLeader if !is_number(&parsed) => {
                 wrong(&format!("{kind}:3"))
             }
-            Kind::StaticConfig if name.split('/').next().is_none_or(|id| id.parse::<i32>().is_err()) => {
+            Kind::StaticConfig if !name.split('/').next().is_some_and(|id| is_number(&Name::parse(id))) => {
                 wrong("static-config:3/log.dirs")
             }
-            Kind::Acl if name.parse::<Uuid>().is_err() => {
+            Kind::Acl if name != "*" && name.parse::<Uuid>().is_err() => {
                 let resource = name.split_once(':').and_then(|(resource, name)| {
-                    let resource = AclResourceType::named(&resource.to_ascii_uppercase().replace('-', "_"))?;
-                    Some(Self::Acls(resource, name.to_owned()))
+                    Some(Self::Acls(AclResourceType::named(&type_name(resource))?, Name::parse(name)))
                 });
                 resource.map_or_else(|| wrong("acl:topic:payments"), Ok)
             }
-            // Resource types are uppercase, but accepted in any case.
-            Kind::Config => Ok(Self::Named(
-                kind,
-                match name.split_once(':') {
-                    Some((of, rest)) => format!("{}:{rest}", of.to_ascii_uppercase()),
-                    None => name.to_owned(),
-                },
-            )),
-            _ => Ok(Self::Named(kind, name.to_owned())),
+            Kind::Config => {
+                let (resource, rest) = name.split_once(':').map_or((name, None), |(of, rest)| (of, Some(rest)));
+                let resource = Name::parse(&type_name(resource));
+                let types = ConfigResourceType::ALL.iter().filter_map(|known| known.name());
+                let is_type = types.chain(["UNKNOWN"]).any(|known| resource.matches(known));
+                match rest {
+                    Some(rest) if is_type => Ok(Self::Named(kind, Name::parse(&format!("{}:{rest}", &*resource)))),
+                    Some(_) => wrong("config:TOPIC:orders"),
+                    None if is_type && parsed.pattern.is_none() => wrong(&format!("'config:{}:*'", &*resource)),
+                    None => Ok(Self::Named(kind, parsed)),
+                }
+            }
+            _ => Ok(Self::Named(kind, parsed)),
         }
+    }
+}
+
+/// Resource types are uppercase, but accepted in any case.
+fn type_name(typed: &str) -> String {
+    typed.to_ascii_uppercase().replace('-', "_")
+}
+
+/// The kind of the object that `about` belongs to, if any.
+fn owner_kind(about: &About<'_>) -> Option<Kind> {
+    match (about.kind?, &about.id) {
+        (_, Some(Id::Config(resource, _))) => match ConfigResourceType(resource.kind) {
+            ConfigResourceType::TOPIC => Some(Kind::Topic),
+            ConfigResourceType::BROKER | ConfigResourceType::BROKER_LOGGER => Some(Kind::Broker),
+            _ => None,
+        },
+        (Kind::Partition, _) => Some(Kind::Topic),
+        (Kind::StaticConfig, _) => Some(Kind::Broker),
+        (Kind::Voter | Kind::EpochLeader, _) => Some(Kind::Controller),
+        _ => None,
     }
 }
 
@@ -177,56 +249,40 @@ impl Query {
             return matches!(self, Self::Anything);
         };
         let topic = || about.topic.map(Text::to_str);
-        let is_topic = |name: &str| {
-            about.topic.is_some_and(|topic| topic == *name)
+        let is_topic = |name: &Name| {
+            topic().is_some_and(|topic| name.matches(&topic))
                 || about.id.as_ref().and_then(Id::topic).is_some_and(|id| name.parse() == Ok(id))
                 // An empty name clears the ELR of all topics.
                 || (about.id.is_none() && about.topic.is_some_and(Text::is_empty))
         };
+        let is_part = |part: Option<Option<&str>>, name: &Name| part.flatten().is_some_and(|part| name.matches(part));
         match self {
             Self::Anything => true,
-            Self::Kind(wanted) => kind == *wanted,
-            Self::Partition(name, number) => match &about.id {
-                Some(Id::Partition(_, n)) => n == number && is_topic(name),
-                _ => false,
-            },
+            Self::Kind(wanted) => kind == *wanted || owner_kind(about) == Some(*wanted),
+            Self::Partition(name, number) => {
+                matches!(&about.id, Some(Id::Partition(_, n)) if n == number) && is_topic(name)
+            }
+            Self::Named(wanted, _) if kind != *wanted && owner_kind(about) != Some(*wanted) => false,
             Self::Named(wanted, name) => match (wanted, &about.id) {
-                (Kind::Topic, Some(Id::Config(Resource { kind, name: resource }, _))) => {
-                    *kind == ConfigResourceType::TOPIC.0 && (**resource == *name || is_topic(name))
-                }
-                (Kind::Topic, Some(Id::Topic(_) | Id::Partition(..)) | None) => {
-                    matches!(kind, Kind::Topic | Kind::Partition) && is_topic(name)
-                }
-                (Kind::Broker, Some(Id::Config(resource, _))) => {
-                    let kind = ConfigResourceType(resource.kind);
-                    matches!(kind, ConfigResourceType::BROKER | ConfigResourceType::BROKER_LOGGER)
-                        && *resource.name == **name
-                }
-                (Kind::Broker, Some(Id::StaticConfig(id, _))) | (Kind::Controller, Some(Id::Voter(id))) => {
-                    name.parse() == Ok(*id)
-                }
-                (Kind::Controller, Some(Id::EpochLeader(_))) => about.whose.as_deref() == Some(name),
-                (_, Some(id)) if kind == *wanted => {
-                    let own = id.name(topic().as_deref());
-                    let rest = own.strip_prefix(name.as_str());
-                    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-                        || own.strip_suffix(name.as_str()).is_some_and(|rest| rest.ends_with('/'))
-                }
-                _ => false,
+                (Kind::Topic | Kind::Broker, Some(Id::Config(resource, _))) => name.matches(&resource.name),
+                (Kind::Topic, _) => is_topic(name),
+                (Kind::Broker, Some(Id::StaticConfig(id, _))) => name.matches(&id.to_string()),
+                (Kind::Controller, Some(Id::EpochLeader(_))) => is_part(Some(about.whose.as_deref()), name),
+                (_, id) => id.as_ref().is_some_and(|id| name.matches_part(&id.name(topic().as_deref()))),
             },
             Self::Acls(kind, name) => about.guards.is_some_and(|guarded| guarded.holds(*kind, name)),
             Self::User(name) => match &about.id {
-                Some(Id::Scram(_, user)) => **user == **name,
-                Some(Id::Quota(entity, _)) => entity.part("user") == Some(Some(name)),
-                _ => about.whose.as_deref().and_then(|whose| whose.strip_prefix("User:")) == Some(name),
+                Some(Id::Scram(_, user)) => name.matches(user),
+                Some(Id::Quota(entity, _)) => is_part(entity.part("user"), name),
+                _ => is_part(about.whose.as_deref().map(|whose| whose.strip_prefix("User:")), name),
             },
             Self::Client(name) => {
-                matches!(&about.id, Some(Id::Quota(entity, _)) if entity.part("client-id") == Some(Some(name)))
+                matches!(&about.id, Some(Id::Quota(entity, _)) if is_part(entity.part("client-id"), name))
             }
             Self::Path(path) => about.id.as_ref().is_some_and(|id| {
                 let is_below = |topic: Option<&str>| {
                     let mut path = path.iter();
-                    id.descend(topic, &mut |name| path.next().is_none_or(|part| part.fits(name)))
+                    id.descend(topic, &mut |name| path.next().is_none_or(|part| part.matches(name)))
                         && path.next().is_none()
                 };
                 is_below(None) || topic().is_some_and(|topic| is_below(Some(&topic)))
@@ -243,6 +299,45 @@ impl Query {
             _ => false,
         }
     }
+
+    /// Whether the query can match any object of this kind.
+    pub fn can_match(&self, kind: Kind) -> bool {
+        match self {
+            Self::Anything => true,
+            Self::Kind(own) | Self::Named(own, _) if *own != kind => matches!(
+                (own, kind),
+                (Kind::Topic, Kind::Partition | Kind::Config)
+                    | (Kind::Broker, Kind::Config | Kind::StaticConfig)
+                    | (Kind::Controller, Kind::Voter | Kind::EpochLeader)
+            ),
+            Self::User(_) => matches!(kind, Kind::Scram | Kind::Quota | Kind::Acl | Kind::Token),
+            Self::Client(_) => kind == Kind::Quota,
+            Self::Path(path) => places(path).any(|(_, own)| *own == kind),
+            _ => self.is_only(kind),
+        }
+    }
+
+    /// Whether it names particular objects without a wildcard, so that matching none of them suggests a mistake.
+    pub fn is_exact(&self) -> bool {
+        match self {
+            Self::Anything | Self::Kind(_) => false,
+            Self::Named(_, name) | Self::Partition(name, _) | Self::Acls(_, name) => name.pattern.is_none(),
+            Self::User(name) | Self::Client(name) => name.pattern.is_none(),
+            Self::Path(path) => {
+                path.iter().all(|part| part.pattern.is_none())
+                    && places(path).all(|(place, _)| place.len() < path.len())
+            }
+        }
+    }
+
+    /// The objects of `image` that match, by kind.
+    pub fn find<'a>(&'a self, image: &'a Image) -> impl Iterator<Item = Id> + 'a {
+        let kinds = Kind::ALL.iter().filter(|kind| self.can_match(**kind));
+        kinds.flat_map(|kind| ids_in(image, *kind)).filter(|id| {
+            let object = find_in(image, id).map(|part| Object::new(image.log(), id.clone(), part));
+            object.is_some_and(|object| self.fits(&object.about_as(id.clone())))
+        })
+    }
 }
 
 /// The tree paths of the objects that a query such as `topic:orders` names. Empty for kind and path queries.
@@ -250,22 +345,23 @@ pub fn paths(query: &Query, state: &State) -> Vec<String> {
     let image = state.image();
     let topic = |name: &str| image.topics().by_name(name).or_else(|| image.topics().by_id(name.parse().ok()?));
     let kinds: &[Kind] = match query {
-        Query::Named(Kind::Topic, name) => {
+        Query::Named(Kind::Topic, name) if query.is_exact() => {
             return topic(name).map(|topic| Id::Topic(topic.id()).path(Some(topic.name()))).into_iter().collect();
         }
-        Query::Partition(name, number) => {
+        Query::Partition(name, number) if query.is_exact() => {
             let topic = topic(name).filter(|topic| topic.partition(*number).is_some());
             let path = topic.map(|topic| Id::Partition(topic.id(), *number).path(Some(topic.name())));
             return path.into_iter().collect();
         }
         Query::Named(kind, _) => &[*kind],
+        Query::Partition(..) => &[Kind::Partition],
         Query::Acls(..) => &[Kind::Acl],
         Query::User(_) | Query::Client(_) => &[Kind::Scram, Kind::Quota, Kind::Acl, Kind::Token],
         Query::Anything | Query::Kind(_) | Query::Path(_) => &[],
     };
     let objects = kinds.iter().flat_map(|kind| super::ids(state, *kind)).filter_map(|id| Object::of(state, id));
     let found = objects.filter(|object| query.fits(&object.about_as(object.id().clone())));
-    found.map(|object| object.id().path(None)).collect()
+    found.map(|object| object.id().path(object.id().topic_name(image))).collect()
 }
 
 /// Suggests up to three similar objects for a query with no match, in unescaped query syntax.
@@ -273,14 +369,14 @@ pub fn near(query: &Query, image: &Image, names: &TopicNames<'_>) -> Vec<String>
     const NEAREST: usize = 3;
     let topics = || names.iter().map(|(_, name)| name.to_str().into_owned());
     let (kind, wanted, known): (_, _, Vec<String>) = match query {
-        Query::Partition(topic, _) => match image.topics().by_name(topic) {
+        Query::Partition(Name { text: topic, .. }, _) => match image.topics().by_name(topic) {
             Some(found) => {
                 let numbers = found.partitions().iter().take(NEAREST);
                 return numbers.map(|p| format!("partition:{topic}-{}", p.id())).collect();
             }
             None => (Kind::Topic, topic.clone(), topics().collect()),
         },
-        Query::Named(Kind::Topic, name) => {
+        Query::Named(Kind::Topic, Name { text: name, .. }) => {
             // Prefer objects of other kinds with this exact name.
             let partition = name.rsplit_once('-').and_then(|(topic, n)| {
                 image.topics().by_name(topic)?.partition(n.parse().ok()?).map(|_| Kind::Partition)
@@ -295,8 +391,8 @@ pub fn near(query: &Query, image: &Image, names: &TopicNames<'_>) -> Vec<String>
             }
             (Kind::Topic, name.clone(), topics().collect())
         }
-        Query::Named(kind, name) => {
-            let ids = super::ids_in(image, *kind);
+        Query::Named(kind, Name { text: name, .. }) => {
+            let ids = ids_in(image, *kind);
             let by_key = |id: &Id| match id {
                 Id::Config(_, key) if !name.contains(':') => key.to_string(),
                 Id::Config(resource, _) => format!("{}:{}", ConfigResourceType(resource.kind), resource.name),
@@ -320,7 +416,7 @@ mod tests {
 
     #[test]
     fn objects_are_named_alike_in_every_command() {
-        let named = |kind, name: &str| Ok(Query::Named(kind, name.to_owned()));
+        let named = |kind, name: &str| Ok(Query::Named(kind, name.into()));
         for (text, query) in [
             ("orders", named(Kind::Topic, "orders")),
             ("topic:voters", named(Kind::Topic, "voters")),
@@ -337,7 +433,15 @@ mod tests {
         ] {
             assert_eq!(text.parse(), query, "{text}");
         }
-        for text in ["partition:orders", "broker:x", "acl:x", "what:x", "static-config:x/log.dirs"] {
+        for text in [
+            "partition:orders",
+            "broker:x",
+            "acl:x",
+            "what:x",
+            "static-config:x/log.dirs",
+            "config:TOPIC",
+            "config:topcs:a",
+        ] {
             assert!(text.parse::<Query>().is_err(), "{text}");
         }
     }

@@ -54,24 +54,41 @@ impl Pattern {
 
     /// Whether the entire name matches.
     pub fn matches(&self, name: &str) -> bool {
+        self.run(name, false)
+    }
+
+    /// Whether some name that starts with `prefix` matches.
+    pub fn matches_prefix(&self, prefix: &str) -> bool {
+        self.run(prefix, true)
+    }
+
+    fn run(&self, name: &str, is_prefix: bool) -> bool {
+        // Most names differ in the literal start, which needs no allocation to check.
+        let start = self.0.iter().map_while(|part| if let Part::Char(c) = part { Some(*c) } else { None });
+        if start.zip(name.chars()).any(|(wanted, found)| wanted != found) {
+            return false;
+        }
         let name: Vec<char> = name.chars().collect();
         let mut ends = vec![false; name.len().saturating_add(1)];
         if let Some(start) = ends.first_mut() {
             *start = true;
         }
-        reach(&self.0, ends, &name).last().copied().unwrap_or(false)
+        reach(&self.0, ends, &name, is_prefix).last().copied().unwrap_or(false)
     }
 }
 
 /// Advances the set of possible match positions through `parts`. Each part takes linear time, so no pattern is
 /// exponential.
-fn reach(parts: &[Part], mut ends: Vec<bool>, name: &[char]) -> Vec<bool> {
+fn reach(parts: &[Part], mut ends: Vec<bool>, name: &[char], is_prefix: bool) -> Vec<bool> {
     for part in parts {
+        if is_prefix && ends.last() == Some(&true) {
+            break;
+        }
         ends = match part {
             Part::Either(alternatives) => {
                 let mut any = vec![false; ends.len()];
                 for alternative in alternatives {
-                    let of_one = reach(alternative, ends.clone(), name);
+                    let of_one = reach(alternative, ends.clone(), name, is_prefix);
                     for (end, reached) in any.iter_mut().zip(of_one) {
                         *end |= reached;
                     }
@@ -124,6 +141,15 @@ mod tests {
         for (pattern, name, expected) in table {
             let read = Pattern::new(pattern).expect(pattern);
             assert_eq!(read.matches(name), expected, "{pattern} {name}");
+        }
+    }
+
+    #[test]
+    fn a_prefix_matches_if_it_can_be_completed() {
+        for (pattern, prefix, expected) in
+            [("pay*", "pa", true), ("pay*", "payments", true), ("*-dlq", "pay", true), ("pay?", "payments", false)]
+        {
+            assert_eq!(Pattern::new(pattern).unwrap().matches_prefix(prefix), expected, "{pattern} {prefix}");
         }
     }
 

@@ -59,7 +59,11 @@ fn a_history_alone_tells_what_others_tell() {
         let topics = state.image().topics().iter().take(4);
         let asked = topics.flat_map(|topic| {
             let (name, id) = (topic.name().to_string(), topic.id().to_string());
-            [Query::Partition(name.clone(), 0), Query::Partition(id, 1), Query::Named(Kind::Topic, name)]
+            [
+                Query::Partition(name.clone().into(), 0),
+                Query::Partition(id.into(), 1),
+                Query::Named(Kind::Topic, name.into()),
+            ]
         });
         for query in asked.chain([Query::Kind(Kind::Broker), Query::Anything]) {
             let (whole, all) = told(&log, &query, false);

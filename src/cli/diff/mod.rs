@@ -5,14 +5,14 @@ mod commands;
 mod json;
 mod summary;
 mod text;
-mod words;
 
 use super::common::Common;
 use super::console::Console;
 use super::json::{Stream, line};
 use super::outcome::{Answer, Failure, Outcome, print_notes, usage};
+use super::selection::SelectionArgs;
 use super::when::{When, when};
-use crate::diff::{Difference, Digest, Risk, Risks, Selection, Word, are_of_two_clusters, diff};
+use crate::diff::{Difference, Digest, Risk, Risks, Selection, Term, are_of_two_clusters, diff};
 use crate::error::{ErrorKind, Result};
 use crate::ids::Timestamp;
 use crate::image::State;
@@ -50,13 +50,8 @@ pub(crate) struct DiffArgs {
     #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true)]
     to: Option<When>,
 
-    /// Only these objects or fields, such as topics or isr
-    #[arg(long, value_name = "WORD,...")]
-    only: Vec<String>,
-
-    /// Leave out these objects or fields
-    #[arg(long, value_name = "WORD,...")]
-    ignore: Vec<String>,
+    #[command(flatten)]
+    selection: SelectionArgs,
 
     /// Show every object with the fields that differ
     #[arg(long, short)]
@@ -141,18 +136,14 @@ fn clusters((before, after): &(Input<'_>, Input<'_>)) -> Option<String> {
 }
 
 pub(crate) fn run(args: &DiffArgs, common: &Common, console: &mut Console<'_>) -> Answer {
-    let mut selection = Selection {
-        only: words::read("--only", &args.only)?,
-        ignore: words::read("--ignore", &args.ignore)?,
-        volatile: args.all,
-        by_name: false,
-    };
+    let mut selection = Selection { volatile: args.all, ..args.selection.parse()? };
     if args.risk && args.format == DiffFormat::Commands {
         return Err(usage("--risk cannot be used with --format commands, which has its own order"));
     }
     let mut inputs = open(args, common)?;
     print_notes(common, console.err);
-    let is_exact = args.all || selection.only.contains(&Word::Image);
+    args.selection.check(&[inputs.0.state.image(), inputs.1.state.image()])?;
+    let is_exact = args.all || selection.only.contains(&Term::Image);
     selection.by_name =
         args.paths.len() == 2 && !is_exact && are_of_two_clusters(inputs.0.state.image(), inputs.1.state.image());
     inputs.1.is_foreign = selection.by_name;

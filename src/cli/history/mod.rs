@@ -177,7 +177,7 @@ pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>
     form.end(&mut out)?;
     // `history PATH orders-1`: the name is not a topic, but it matches another object.
     let is_name = |hint: &str| match (object, hint.split_once(':')) {
-        (Query::Named(Kind::Topic, name), Some((kind, meant))) => kind != "topic" && meant == name,
+        (Query::Named(Kind::Topic, name), Some((kind, meant))) => kind != "topic" && meant == &**name,
         _ => false,
     };
     if let (0, [hint], false) = (met, hints.as_slice(), out.is_over)

@@ -177,6 +177,31 @@ fn a_reader_that_goes_away_is_no_error() {
 }
 
 #[test]
+fn a_verdict_survives_a_closed_pipe_and_quiet() {
+    let dynamic = "sample-snapshots/kafka-4.3.1-dynamic/controller-3001";
+    let outage = "tests/cases/RF-01-cluster-that-was-stopped/one-broker-down";
+    for (args, status) in [
+        (&["diff", dynamic, "--from", "6500", "-v"][..], 1),
+        (&["diff", dynamic, "--from", "6500", "-o", "json"], 1),
+        (&["diff", dynamic, dynamic, "-o", "json"], 0),
+        (&["audit", outage], 1),
+        (&["info", outage, "--fail-on", "error"], 1),
+        (&["preflight", "sample-snapshots/marked-controllers/stale-unmarked", "4.2"], 1),
+        (&["list", "partitions", outage], 0),
+    ] {
+        let (_, pipe) = std::io::pipe().unwrap();
+        let closed = super::command().args(args).stdout(pipe).output().unwrap();
+        let quiet = kraftlens([args, &["-q"]].concat());
+        assert_eq!(
+            (kraftlens(args).status, closed.status.code(), quiet.status),
+            (status, Some(status), status),
+            "{args:?}"
+        );
+        assert_eq!(quiet.out, "", "{args:?}");
+    }
+}
+
+#[test]
 fn a_path_with_the_name_of_a_command_can_be_opened() {
     let temp = tempfile::tempdir().unwrap();
     segment_of(&temp.path().join("info"), &[level()]);

@@ -6,7 +6,7 @@ mod risk;
 use crate::history::{History, LEVELS};
 use crate::nodes::{Lines, differences, judge, kafkas, only, open, ours};
 use crate::support::{samples, trees};
-use kraftlens::diff::{Action, Selection, Word};
+use kraftlens::diff::{Action, Selection, Term};
 use kraftlens::image::State;
 use kraftlens::model::{Id, Kind, Value};
 use kraftlens::record::record;
@@ -116,7 +116,7 @@ fn that_a_controller_was_decommissioned_is_a_field_of_it() {
     let (before, after) = (kafka_4_4(100), kafka_4_4(200));
     let all = differences(&before, &after, &only(&["controllers"]));
     let all: Vec<_> = all.into_iter().map(|d| (d.id, d.action)).collect();
-    assert_eq!(all, [(Id::Controller(3003), Action::Removed)]);
+    assert_eq!(all, [(Id::Controller(3003), Action::Removed), (Id::Voter(3003), Action::Removed)]);
 }
 
 #[test]
@@ -155,20 +155,24 @@ fn words_select_kinds_objects_paths_and_fields() {
     assert_eq!(paths(&["/image/cluster/brokers/..."]).len(), 3);
     let orders = paths(&["/image/topics/byName/ord*"]);
     assert!(orders.len() == 6 && orders.iter().all(|p| p.contains("/orders/")));
-    // Both narrow: partitions of which the replicas changed, and nothing else of them.
-    let moved = paths(&["partition", "replicas"]);
-    assert!(!moved.is_empty() && moved.iter().all(|p| p.contains("/byName/")));
+    // Terms add up: a field does not narrow an object.
+    assert_eq!(paths(&["acls", "replicas"]).len(), paths(&["acls"]).len() + paths(&["replicas"]).len());
+    assert_eq!(paths(&["topic:ord*"]), paths(&["topic:orders"]));
+    assert_eq!(paths(&["partition:orders-*"]), orders);
+    assert_eq!(paths(&["topic:*"]), paths(&["topics"]));
+    assert_eq!(paths(&["broker:{1,3}"]), paths(&["/image/cluster/brokers/{1,3}"]));
     assert!(paths(&["static-configs"]).is_empty());
     assert_eq!(paths(&["partition:doomed-1"]), ["/image/topics/byName/doomed/1"]);
     for (word, near) in [
         ("partitons", " partitions?"),
         ("imag", " image?"),
-        ("/imge/topics", " /image?"),
+        ("/imge/topics", "no object"),
+        ("/image/topcs", "no object"),
         ("isrs", " isr?"),
-        ("files", "neither"),
+        ("files", "no object"),
         ("orders", "topic:NAME"),
     ] {
-        let error = word.parse::<Word>().unwrap_err();
+        let error = word.parse::<Term>().unwrap_err();
         assert!(error.contains(near), "{error}");
     }
 }
