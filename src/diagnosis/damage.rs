@@ -141,7 +141,7 @@ pub(super) fn fill(problem: &mut Problem, is_alone: bool) {
     {
         let advice = if is_alone { help.advice.to_owned() } else { help.all_advice() };
         let sentences = advice.split_inclusive(". ").map(str::trim_end);
-        problem.fixes = sentences.map(|what| Fix::new(what)).collect();
+        problem.fixes = sentences.map(Fix::new).collect();
     }
 }
 

@@ -178,7 +178,7 @@ impl<'a> Names<'a> {
                 self.folder(self.best())
             );
             let save = format!("save a copy of {folders}");
-            return [save, what].map(|what| Fix::new(what)).into();
+            return [save, what].map(Fix::new).into();
         }
         let it = if copies.len() == 1 { "it copies" } else { "they copy" };
         let led = format!("move {folders} out of the log directory, then start {names}: {it} the log from the leader");
