@@ -4,11 +4,10 @@ use crate::image::{Image, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
 use crate::log::ServerProperties;
+use crate::record::Text;
 use crate::source::RecordRef;
 use crate::text::named;
 use serde::Serialize;
-use std::collections::BTreeMap;
-use std::sync::Arc;
 
 named! {
     /// Where a config is set, highest precedence first.
@@ -63,8 +62,20 @@ pub struct Setting {
 }
 
 impl Setting {
+    /// A static config from a broker's registration.
+    pub(super) fn reported(key: &str, value: Option<Text<'_>>, record: Option<RecordRef>) -> Self {
+        let value = value.map(|value| value.to_str().into_owned());
+        Self { source: ConfigSource::BrokerStatic, key: key.to_owned(), value, record }
+    }
+
+    /// Kafka's default for a key; `None` if no release defines the key.
+    pub(super) fn default_of(resource: ConfigResourceType, key: &str) -> Option<Self> {
+        let value = configs::definition(resource, key)?.default_value().map(str::to_owned);
+        Some(Self { source: ConfigSource::Default, key: key.to_owned(), value, record: None })
+    }
+
     /// Whether brokers ignore this dynamic config and fall back to the next source.
-    fn is_ignored(&self) -> bool {
+    pub fn is_ignored(&self) -> bool {
         let for_all = match self.source {
             ConfigSource::Broker => false,
             ConfigSource::ClusterDefault => true,
@@ -105,37 +116,7 @@ impl<'a> EffectiveConfigs<'a> {
     pub fn of_broker(&self, broker: i32, key: &str) -> Vec<Setting> {
         let mut found = self.of_node(broker, &[(key, 1)]);
         found.retain(|setting| !setting.is_ignored());
-        found.extend(default(ConfigResourceType::BROKER, key));
-        found
-    }
-
-    /// Returns the effective setting of every key that the log sets for a broker, statically or dynamically.
-    pub fn set_for_broker(&self, broker: i32) -> BTreeMap<Arc<str>, Setting> {
-        let mut found = BTreeMap::new();
-        let registration = self.image.cluster().brokers().get(&broker);
-        let record = registration.map(|broker| broker.registration);
-        let read = record.and_then(|record| self.image.records().broker(record));
-        let reported = read.and_then(|registration| registration.static_configs.present());
-        for config in reported.iter().flat_map(|all| all.iter()) {
-            let key = config.name.to_str();
-            found.entry(Arc::from(&*key)).or_insert_with(|| Setting {
-                source: ConfigSource::BrokerStatic,
-                key: key.into_owned(),
-                value: config.value.map(|value| value.to_str().into_owned()),
-                record,
-            });
-        }
-        // Later sources have higher precedence and overwrite earlier ones.
-        let id = broker.to_string();
-        for (source, name) in [(ConfigSource::ClusterDefault, ""), (ConfigSource::Broker, &id)] {
-            let resource = Resource { kind: ConfigResourceType::BROKER.0, name: name.into() };
-            let configs = self.image.configs().get(&resource);
-            for key in configs.iter().flat_map(|configs| configs.keys()) {
-                if let Some(setting) = self.dynamic(source, name, key, 1).filter(|setting| !setting.is_ignored()) {
-                    found.insert(Arc::clone(key), setting);
-                }
-            }
-        }
+        found.extend(Setting::default_of(ConfigResourceType::BROKER, key));
         found
     }
 
@@ -159,7 +140,7 @@ impl<'a> EffectiveConfigs<'a> {
         let mut found = self.of_node(broker, &synonyms);
         // Topics do not inherit a null broker value.
         found.retain(|setting| setting.value.is_some() && (broker < 0 || !setting.is_ignored()));
-        found.extend(default(ConfigResourceType::TOPIC, key));
+        found.extend(Setting::default_of(ConfigResourceType::TOPIC, key));
         found
     }
 
@@ -178,7 +159,7 @@ impl<'a> EffectiveConfigs<'a> {
         places.into_iter().flatten().collect()
     }
 
-    fn dynamic(&self, source: ConfigSource, name: &str, key: &str, factor: i64) -> Option<Setting> {
+    pub(super) fn dynamic(&self, source: ConfigSource, name: &str, key: &str, factor: i64) -> Option<Setting> {
         let kind = match source {
             ConfigSource::Topic => ConfigResourceType::TOPIC,
             _ => ConfigResourceType::BROKER,
@@ -222,16 +203,6 @@ impl<'a> EffectiveConfigs<'a> {
             })
         })
     }
-}
-
-fn default(resource: ConfigResourceType, key: &str) -> Option<Setting> {
-    let definition = configs::definition(resource, key)?;
-    Some(Setting {
-        source: ConfigSource::Default,
-        key: key.to_owned(),
-        value: definition.default_value().map(str::to_owned),
-        record: None,
-    })
 }
 
 /// The factor that converts the unit of the broker key to that of the topic key.

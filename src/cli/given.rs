@@ -44,6 +44,20 @@ pub(crate) fn server_properties(path: &Path) -> Result<ServerProperties> {
     Err(Error::io(error, path))
 }
 
+/// Reads one `server.properties` per node.
+pub(crate) fn node_files(paths: &[PathBuf]) -> Result<Vec<ServerProperties>> {
+    let mut files: Vec<ServerProperties> = Vec::new();
+    for path in paths {
+        let file = server_properties(path)?;
+        if let Some(other) = files.iter().find(|other| other.node_id().is_some() && other.node_id() == file.node_id()) {
+            let message = format!("it has the same node.id as {}; give one file per node", other.path.display());
+            return Err(Error::io(std::io::Error::new(std::io::ErrorKind::InvalidData, message), path));
+        }
+        files.push(file);
+    }
+    Ok(files)
+}
+
 impl GivenArgs {
     /// The file of `--server-properties`.
     pub(crate) fn properties(&self) -> Result<Option<ServerProperties>> {

@@ -2,15 +2,16 @@
 
 use super::common::{At, Common};
 use super::console::{Console, Tone};
+use super::given::node_files;
 use super::outcome::{Answer, Outcome, usage};
 use super::sheet::{Column, Page, Sheet};
 use crate::audit::Acls;
 use crate::kafka::codes::{AclOperation, AclResourceType};
-use crate::log::Origin;
-use crate::model::{Field, Kind, NoField, Query, Type, Value};
+use crate::log::{Origin, ServerProperties};
+use crate::model::{Derived, Field, Kind, NoField, Query, Type, Value};
 use crate::page::{Page as Answered, Row as Line, wrapped};
 use crate::table::{Filter, FilterError, Table, count, select, sort};
-use crate::text::{Escaped, Thousands, escape_sentence};
+use crate::text::{Escaped, Thousands, escape_sentence, listed};
 use crate::tree::Secrets;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::error::ErrorKind;
@@ -59,6 +60,10 @@ pub(crate) struct ListArgs {
     /// Count the rows for each value of a column
     #[arg(long, value_name = "COLUMN", conflicts_with_all = ["sort", "columns"])]
     count_by: Option<String>,
+
+    /// A broker's file, if it reports no static configs (repeatable)
+    #[arg(long, value_name = "FILE")]
+    server_properties: Vec<PathBuf>,
 
     #[command(flatten)]
     pub(crate) at: At,
@@ -130,8 +135,9 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
         Ok(asked) => asked,
         Err(wrong) => return wrong.print_error(console),
     };
+    let files = node_files(&args.server_properties)?;
     let state = common.keep(common.read(&args.path)?);
-    let table = Table::new(&state, *kind, common.secrets() == Secrets::Revealed);
+    let table = Table::from_derived(Derived::with_files(&state, &files), *kind, common.secrets() == Secrets::Revealed);
     let rows = print(&table, query, &asked, args, console)?;
     if let (Query::Acls(resource, name), ListFormat::Text) = (query, args.format) {
         console.show(&who_may(&Acls::of(state.image()), *resource, name))?;
@@ -155,6 +161,10 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
              earlier state"
                 .to_owned()
         }
+        Kind::EffectiveConfig | Kind::ConfigDifference => match static_sources(table.derived(), &files) {
+            Some(note) => note,
+            None => return Ok(Outcome::of(state.problems())),
+        },
         Kind::Acl if rows == 0 && !args.filters.is_empty() => {
             "prefixed and wildcard ACLs may apply too: `kraftlens list acl:topic:NAME` shows all ACLs for a topic"
                 .to_owned()
@@ -163,6 +173,25 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
     };
     writeln!(console.err, "kraftlens: {}", escape_sentence(&note))?;
     Ok(Outcome::of(state.problems()))
+}
+
+/// Says where static configs come from, unless all brokers reported theirs.
+fn static_sources(derived: &Derived<'_>, files: &[ServerProperties]) -> Option<String> {
+    let brokers = derived.state().image().cluster().brokers();
+    let mut notes = Vec::new();
+    for file in files {
+        let path = file.path.display();
+        notes.push(match file.node_id().filter(|id| brokers.contains_key(id)) {
+            Some(id) => format!("broker {id}: {path}"),
+            None => format!("{path} is ignored: its node.id is not that of a registered broker"),
+        });
+    }
+    let unknown: Vec<_> = brokers.keys().filter(|id| !derived.configs().knows_static_configs(**id)).collect();
+    if !unknown.is_empty() {
+        let brokers = if unknown.len() == 1 { "broker" } else { "brokers" };
+        notes.push(format!("unknown for {brokers} {}; add --server-properties FILE for each", listed(&unknown)));
+    }
+    (!notes.is_empty()).then(|| format!("static configs: {}", notes.join("; ")))
 }
 
 /// Who may use a topic or a group, as far as the ACLs say.

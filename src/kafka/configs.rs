@@ -12,7 +12,7 @@ pub use valid_values::refusal;
 
 use super::codes::ConfigResourceType;
 use super::releases::Release;
-use crate::text::named;
+use crate::text::{JavaDouble, named};
 use serde::Deserialize;
 use std::sync::LazyLock;
 
@@ -111,27 +111,25 @@ impl Config {
     }
 
     /// Whether a value means the same as the default.
-    // Kafka: ConfigDef.parseType trims every value and reads booleans in any case.
     pub fn is_default(&self, value: &str) -> bool {
-        let Some(default) = self.default_value() else {
-            return false;
-        };
-        let (value, default) = (value.trim(), default.trim());
-        let parts = |list: &str| -> Vec<String> {
-            let all = list.split(',').map(|part| part.trim().to_owned());
-            all.filter(|part| !part.is_empty()).collect()
-        };
-        match self.kind {
-            Type::Boolean => value.eq_ignore_ascii_case(default),
-            Type::Int | Type::Short | Type::Long => {
-                matches!((value.parse::<i64>(), default.parse::<i64>()), (Ok(a), Ok(b)) if a == b)
+        self.default_value().is_some_and(|default| self.normalize(default) == self.normalize(value))
+    }
+
+    /// One spelling for all values that mean the same.
+    // Kafka: ConfigDef.parseType trims every value and reads booleans in any case.
+    pub fn normalize(&self, value: &str) -> String {
+        let value = value.trim();
+        let parsed = match self.kind {
+            Type::Boolean => Some(value.to_ascii_lowercase()),
+            Type::Int | Type::Short | Type::Long => value.parse::<i64>().ok().map(|number| number.to_string()),
+            Type::Double => value.parse::<f64>().ok().map(|number| JavaDouble(number).to_string()),
+            Type::List => {
+                let items: Vec<_> = value.split(',').map(str::trim).filter(|item| !item.is_empty()).collect();
+                Some(items.join(","))
             }
-            Type::Double => {
-                matches!((value.parse::<f64>(), default.parse::<f64>()), (Ok(a), Ok(b)) if a == b)
-            }
-            Type::List => parts(value) == parts(default),
-            Type::String | Type::Class | Type::Password => value == default,
-        }
+            Type::String | Type::Class | Type::Password => None,
+        };
+        parsed.unwrap_or_else(|| value.to_owned())
     }
 
     /// Whether the newest sampled release has this config.

@@ -57,6 +57,11 @@ impl ServerProperties {
         self.all.get(key).map(String::as_str)
     }
 
+    /// `node.id`, or its older name `broker.id`.
+    pub fn node_id(&self) -> Option<i32> {
+        self.get("node.id").or_else(|| self.get("broker.id"))?.trim().parse().ok()
+    }
+
     /// The ids in `controller.quorum.voters`; empty if it is not set.
     ///
     /// # Errors

@@ -1,10 +1,11 @@
 //! Values derived from a whole state, computed once on first use.
 
-use super::{Id, Object, Part};
-use crate::analysis::{EffectiveConfigs, MinIsr, Setting};
+use super::{Id, Kind, Object, Part};
+use crate::analysis::{Agreement, BrokerConfigs, ControllerLife, MinIsr, NodeHistory};
 use crate::image::State;
-use std::collections::{BTreeMap, HashMap, HashSet};
-use std::sync::{Arc, OnceLock};
+use crate::log::ServerProperties;
+use std::collections::{HashMap, HashSet};
+use std::sync::OnceLock;
 
 /// A state, with caches for its derived fields.
 #[derive(Debug)]
@@ -13,7 +14,10 @@ pub struct Derived<'a> {
     min_isr: OnceLock<MinIsr<'a>>,
     live: OnceLock<HashSet<i32, foldhash::fast::RandomState>>,
     load: OnceLock<HashMap<i32, Load>>,
-    configs: OnceLock<BTreeMap<i32, BTreeMap<Arc<str>, Setting>>>,
+    files: &'a [ServerProperties],
+    configs: OnceLock<BrokerConfigs<'a>>,
+    history: OnceLock<NodeHistory>,
+    controllers: OnceLock<HashMap<i32, ControllerLife>>,
 }
 
 /// A broker's leader and replica counts.
@@ -25,7 +29,39 @@ pub(super) struct Load {
 
 impl<'a> Derived<'a> {
     pub fn of(state: &'a State) -> Self {
-        Self { state, min_isr: OnceLock::new(), live: OnceLock::new(), load: OnceLock::new(), configs: OnceLock::new() }
+        Self::with_files(state, &[])
+    }
+
+    /// `files` supply the static configs that brokers did not report.
+    pub fn with_files(state: &'a State, files: &'a [ServerProperties]) -> Self {
+        Self {
+            state,
+            min_isr: OnceLock::new(),
+            live: OnceLock::new(),
+            load: OnceLock::new(),
+            files,
+            configs: OnceLock::new(),
+            history: OnceLock::new(),
+            controllers: OnceLock::new(),
+        }
+    }
+
+    /// The ids of all objects of a kind, in order.
+    pub fn ids(&self, kind: Kind) -> Vec<Id> {
+        match kind {
+            Kind::EffectiveConfig => {
+                let brokers = self.state.image().cluster().brokers().keys().copied();
+                let ids = |id| self.configs().keys(id).into_iter().map(move |key| Id::EffectiveConfig(id, key));
+                brokers.flat_map(ids).collect()
+            }
+            Kind::ConfigDifference => {
+                let all = self.configs().compare_all().into_iter();
+                all.filter(|key| key.agreement <= Agreement::Overridden)
+                    .map(|key| Id::ConfigDifference(key.key))
+                    .collect()
+            }
+            _ => super::ids(self.state, kind),
+        }
     }
 
     pub fn state(&self) -> &'a State {
@@ -35,7 +71,9 @@ impl<'a> Derived<'a> {
     /// Looks up an object. For an effective config, also finds the record that sets it.
     pub fn object(&self, id: Id) -> Option<Object<'a>> {
         let set_by = match &id {
-            Id::EffectiveConfig(broker, key) => self.setting(*broker, key).and_then(|setting| setting.record),
+            Id::EffectiveConfig(broker, key) => {
+                self.configs().in_force(*broker, key).and_then(|setting| setting.record)
+            }
             _ => None,
         };
         match set_by {
@@ -75,13 +113,17 @@ impl<'a> Derived<'a> {
         all.get(&broker).copied().unwrap_or_default()
     }
 
-    /// The effective value of a config on a broker.
-    pub(super) fn setting(&self, broker: i32, key: &str) -> Option<&Setting> {
-        let all = self.configs.get_or_init(|| {
-            let image = self.state.image();
-            let configs = EffectiveConfigs::of(image, None);
-            image.cluster().brokers().keys().map(|&id| (id, configs.set_for_broker(id))).collect()
-        });
-        all.get(&broker)?.get(key)
+    pub fn configs(&self) -> &BrokerConfigs<'a> {
+        self.configs.get_or_init(|| BrokerConfigs::new(self.state.image(), self.files))
+    }
+
+    /// The first call reads the log again.
+    pub fn node_history(&self) -> &NodeHistory {
+        self.history.get_or_init(|| NodeHistory::read(self.state.image()))
+    }
+
+    pub(super) fn controller(&self, id: i32) -> Option<&ControllerLife> {
+        let all = || ControllerLife::all(self.state.image(), self.node_history());
+        self.controllers.get_or_init(|| all().into_iter().map(|life| (life.id, life)).collect()).get(&id)
     }
 }

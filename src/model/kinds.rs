@@ -1,11 +1,12 @@
 //! The object kinds, with their names, fields, ids, tree paths and lookup in a state. Start here to add a kind.
 
 use super::fields::{Field, brokers, configs, features, files, quorum, security, topics};
-use super::{Part, SideFile};
-use crate::ids::{Epoch, Uuid};
+use super::{Derived, Part, SideFile};
+use crate::ids::{Epoch, NodeId, Uuid};
 use crate::image::{Entity, Image, KRAFT_VERSION, METADATA_VERSION, Resource, State, Topic, names};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
 use crate::text::{Append as _, distance, path};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
@@ -55,11 +56,12 @@ kinds! {
     Acl "acl" "acls" "access control entries" security::ACL;
     Scram "scram" "scram" "SCRAM credentials" security::SCRAM;
     Token "token" "tokens" "delegation tokens" security::TOKEN;
-    Voter "voter" "voters" "voters of a dynamic quorum" quorum::VOTER;
+    Voter "voter" "voters" "voters of the quorum, dynamic or static" quorum::VOTER;
     EpochLeader "epoch-leader" "epoch-leaders" "leaders of the metadata log by epoch" quorum::EPOCH_LEADER;
     ZkMigration "zk-migration" "zk-migration" "the state of the ZooKeeper migration" quorum::ZK_MIGRATION;
     StaticConfig "static-config" "static-configs" "static configs that brokers reported" configs::STATIC_CONFIG;
     EffectiveConfig "effective-config" "effective-configs" "effective configs of each broker, and where they are set" configs::EFFECTIVE_CONFIG;
+    ConfigDifference "config-difference" "config-differences" "broker configs that differ between brokers" configs::CONFIG_DIFFERENCE;
     Transaction "transaction" "transactions" "metadata transactions" files::TRANSACTION;
     File "file" "files" "files that were read or ignored, or are beside the log" files::FILE;
     Problem "problem" "problems" "problems that were found while reading" files::PROBLEM;
@@ -69,7 +71,7 @@ impl Kind {
     /// The kind's own fields, followed by those that locate the record that last set the object.
     pub fn fields(self) -> impl Iterator<Item = &'static Field> + Clone {
         let origin: &[Field] = match self {
-            Self::File | Self::Problem | Self::Provenance => &[],
+            Self::File | Self::Problem | Self::Provenance | Self::ConfigDifference => &[],
             _ => files::ORIGIN,
         };
         self.own_fields().iter().chain(origin)
@@ -101,7 +103,7 @@ impl Kind {
 
     /// Whether objects of this kind appear in diffs and histories.
     pub fn is_compared(self) -> bool {
-        !matches!(self, Self::EffectiveConfig | Self::Transaction | Self::File | Self::Problem)
+        !matches!(self, Self::EffectiveConfig | Self::ConfigDifference | Self::Transaction | Self::File | Self::Problem)
     }
 
     /// Whether objects of this kind change on their own in normal operation.
@@ -167,6 +169,8 @@ pub enum Id {
     StaticConfig(i32, Arc<str>),
     /// The effective value of a broker config, wherever it is set.
     EffectiveConfig(i32, Arc<str>),
+    /// A broker config key, compared between all brokers.
+    ConfigDifference(Arc<str>),
     Quota(Entity, Arc<str>),
     ProducerIds,
     Acl(Uuid),
@@ -199,6 +203,7 @@ impl Id {
             Self::Config(..) => Kind::Config,
             Self::StaticConfig(..) => Kind::StaticConfig,
             Self::EffectiveConfig(..) => Kind::EffectiveConfig,
+            Self::ConfigDifference(_) => Kind::ConfigDifference,
             Self::Quota(..) => Kind::Quota,
             Self::ProducerIds => Kind::ProducerIds,
             Self::Acl(_) => Kind::Acl,
@@ -247,7 +252,7 @@ impl Id {
                 return;
             }
             Self::Provenance | Self::ZkMigration | Self::ProducerIds => String::new(),
-            Self::Feature(name) | Self::Token(name) => name.to_string(),
+            Self::Feature(name) | Self::Token(name) | Self::ConfigDifference(name) => name.to_string(),
             Self::Broker(id) | Self::Controller(id) | Self::Voter(id) => id.to_string(),
             Self::EpochLeader(epoch) => epoch.to_string(),
             Self::Config(resource, key) => {
@@ -319,6 +324,7 @@ impl Id {
             Self::Feature(name) if **name == *KRAFT_VERSION => at(&["quorum", KRAFT_VERSION]),
             Self::Feature(name) => at(&["image", "features", &format!("finalized_{name}")]),
             Self::Broker(id) | Self::EffectiveConfig(id, _) => at(&["image", "cluster", "brokers", &id.to_string()]),
+            Self::ConfigDifference(_) => at(&["static-configs"]),
             Self::Controller(id) => at(&["image", "cluster", "controllers", &id.to_string()]),
             Self::Voter(id) => at(&["quorum", "voters", &id.to_string()]),
             Self::EpochLeader(epoch) => at(&["quorum", "epoch-leaders", &epoch.to_string()]),
@@ -382,6 +388,10 @@ pub fn find<'a>(state: &'a State, id: &Id) -> Option<Part<'a>> {
         Id::IgnoredFile(n) => Part::IgnoredFile(image.log().passed_over().get(*n)?),
         Id::SideFile(_) => Part::Derived,
         Id::Problem(n) => Part::Problem(state.problems().kept().get(*n)?),
+        Id::Voter(id) if image.quorum().voters().is_none() => {
+            let leader_change = image.quorum().leaders().last().map(|leader| leader.record);
+            image.quorum().voter_ids().contains(&NodeId(*id)).then_some(Part::StaticVoter(leader_change))?
+        }
         _ => return find_in(image, id),
     })
 }
@@ -419,7 +429,7 @@ pub fn find_in<'a>(image: &'a Image, id: &Id) -> Option<Part<'a>> {
             Part::Partition(Some(topic), topic.partition(*number)?)
         }
         Id::Config(resource, key) => Part::Record(*image.configs().get(resource)?.get(key)?),
-        Id::EffectiveConfig(..) => Part::Derived,
+        Id::EffectiveConfig(..) | Id::ConfigDifference(_) => Part::Derived,
         Id::Quota(entity, key) => {
             let quota = image.quotas().get(entity)?.get(key)?;
             Part::Quota(quota.value, quota.record)
@@ -448,13 +458,11 @@ pub fn ids(state: &State, kind: Kind) -> Vec<Id> {
             let ignored = (0..image.log().passed_over().len()).map(Id::IgnoredFile);
             read.chain(ignored).chain(side.map(Id::SideFile)).collect()
         }
-        Kind::EffectiveConfig => {
-            let configs = crate::analysis::EffectiveConfigs::of(image, None);
-            let of_broker = |&id: &i32| {
-                let keys = configs.set_for_broker(id).into_keys();
-                keys.map(move |key| Id::EffectiveConfig(id, key)).collect::<Vec<_>>()
-            };
-            image.cluster().brokers().keys().flat_map(of_broker).collect()
+        Kind::EffectiveConfig | Kind::ConfigDifference => Derived::of(state).ids(kind),
+        // Snapshots do not name static voters, so these are left out of diffs.
+        Kind::Voter if image.quorum().voters().is_none() => {
+            let voters: BTreeSet<_> = image.quorum().voter_ids().into_iter().collect();
+            voters.into_iter().map(|id| Id::Voter(id.0)).collect()
         }
         _ => ids_in(image, kind),
     }
@@ -506,7 +514,7 @@ pub fn ids_in(image: &Image, kind: Kind) -> Vec<Id> {
         Kind::Acl => image.acls().iter().map(|(id, _)| Id::Acl(*id)).collect(),
         Kind::Scram => image.scram().iter().map(|((mechanism, user), _)| Id::Scram(*mechanism, user.clone())).collect(),
         Kind::Token => image.tokens().iter().map(|(id, _)| Id::Token(id.clone())).collect(),
-        Kind::EffectiveConfig | Kind::Transaction | Kind::File | Kind::Problem => Vec::new(),
+        Kind::EffectiveConfig | Kind::ConfigDifference | Kind::Transaction | Kind::File | Kind::Problem => Vec::new(),
     }
 }
 

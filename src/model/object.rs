@@ -22,6 +22,8 @@ pub enum Part<'a> {
     Controller(&'a Controller),
     /// A voter, and the record that contains the voter set.
     Voter(&'a Voter, RecordRef),
+    /// A voter of a static quorum, and the leader change that names it; `None` if only `quorum-state` does.
+    StaticVoter(Option<RecordRef>),
     EpochLeader(&'a EpochLeader),
     /// The migration state code.
     ZkMigration(i8, RecordRef),
@@ -47,7 +49,7 @@ impl Part<'_> {
     #[inline(always)]
     fn set_by(self) -> Option<RecordRef> {
         match self {
-            Part::Level(_, at) | Part::ProducerIds(_, at) | Part::Mirror(at) => at,
+            Part::Level(_, at) | Part::ProducerIds(_, at) | Part::Mirror(at) | Part::StaticVoter(at) => at,
             Part::Broker(broker) => Some(broker.last),
             Part::Controller(controller) => Some(controller.registration),
             Part::Voter(_, at) | Part::ZkMigration(_, at) | Part::Record(at) | Part::Quota(_, at) => Some(at),

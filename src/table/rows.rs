@@ -3,7 +3,7 @@
 use super::order;
 use crate::ids::Uuid;
 use crate::image::{Partition, State, Topic};
-use crate::model::{Derived, Field, Id, Kind, Object, Part, Value, ids};
+use crate::model::{Derived, Field, Id, Kind, Object, Part, Value};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -26,7 +26,13 @@ pub struct Table<'a> {
 impl<'a> Table<'a> {
     /// Creates the table for a kind. Secrets can be read, sorted and filtered only if `reveal` is set.
     pub fn new(state: &'a State, kind: Kind, reveal: bool) -> Self {
-        let mut table = Self { kind, reveal, derived: Derived::of(state), ids: Vec::new(), topics: Vec::new(), len: 0 };
+        Self::from_derived(Derived::of(state), kind, reveal)
+    }
+
+    /// Like [`Self::new`], for a state that comes with `server.properties` files.
+    pub fn from_derived(derived: Derived<'a>, kind: Kind, reveal: bool) -> Self {
+        let state = derived.state();
+        let mut table = Self { kind, reveal, derived, ids: Vec::new(), topics: Vec::new(), len: 0 };
         if kind == Kind::Partition {
             let topics = state.image().topics().by_order().map(|topic| {
                 let first = table.len;
@@ -35,7 +41,7 @@ impl<'a> Table<'a> {
             });
             table.topics = topics.collect();
         } else {
-            table.ids = ids(state, kind);
+            table.ids = table.derived.ids(kind);
             table.len = count(table.ids.len());
         }
         table

@@ -4,6 +4,8 @@
 
 mod activity;
 mod audit;
+#[cfg(feature = "cli")]
+mod broker_configs;
 #[cfg(all(unix, feature = "tui"))]
 mod browser;
 mod carve;

@@ -72,7 +72,7 @@ impl<'a> Risks<'a> {
             Id::Acl(_) => security::acl(difference, self, &mut found),
             Id::Scram(mechanism, user) => security::credential(difference, *mechanism, user, self, &mut found),
             Id::Token(_) => security::token(difference, &mut found),
-            Id::Provenance | Id::EpochLeader(_) | Id::EffectiveConfig(..) => {}
+            Id::Provenance | Id::EpochLeader(_) | Id::EffectiveConfig(..) | Id::ConfigDifference(_) => {}
             Id::File(_) | Id::IgnoredFile(_) | Id::SideFile(_) | Id::Problem(_) | Id::Transaction(_) => {}
         }
         found.0.sort_by_key(|risk| risk.code);

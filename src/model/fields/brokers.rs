@@ -2,9 +2,11 @@
 
 use super::topics::Directory;
 use super::{Field, Type as T};
+use crate::analysis::{ControllerLife, RangeForm, Since};
+use crate::ids::NodeId;
 use crate::image::METADATA_VERSION;
 use crate::kafka::{levels, marks};
-use crate::model::{Id, Object, Part, Sink, Value};
+use crate::model::{Derived, Id, Object, Part, Sink, Value};
 use crate::record::{MetadataRecord, Text};
 
 const ENDPOINTS: Field = Field::new("endpoints", T::Endpoints, "", "endpoints by listener name").read(|o, to| {
@@ -125,31 +127,38 @@ pub(in crate::model) static BROKER: &[Field] = &[
 
 pub(in crate::model) static CONTROLLER: &[Field] = &[
     Field::new("id", T::Number, "controller id", "its node.id").usual().identity().read(id),
-    Field::new("decommissioned", T::Bool, "", "its registration says that it was decommissioned")
+    Field::new("state", T::Text, "", "leader, voter, not a voter, decommissioned; registered if voters are unknown")
         .usual()
-        .read(|o, to| to.put(controller(o).map(|c| c.mark.is_some()))),
-    Field::new("decommissionedSince", T::Time, "", "when it was decommissioned (an upper bound if from a snapshot)")
+        .derive(|o, d, to| to.put(life(o, d).map(|life| life.state.name()))),
+    Field::new("since", T::Time, "", "when it entered that state; null if that was before the log begins")
         .usual()
-        .follow(|o, to| {
-            let since = controller(o).and_then(|c| o.log().origin(c.mark?.since));
-            to.put(since.map(|origin| origin.time));
-        }),
-    Field::new("decommissionedAt", T::Number, "offset", "the record or snapshot that decommissioned it").follow(
-        |o, to| {
-            let since = controller(o).and_then(|c| o.log().origin(c.mark?.since));
-            to.put(since.map(|origin| origin.offset));
+        .derive(|o, d, to| to.put(life(o, d).and_then(|life| life.since).filter(|s| s.is_exact).map(|s| s.time))),
+    RELEASE.usual(),
+    Field::new("upgrades", T::Text, "", "the upgrades that it blocks or blocked; null for a voter")
+        .usual()
+        .derive(|o, d, to| to.put(life(o, d).and_then(ControllerLife::describe_upgrades))),
+    Field::new("life", T::Texts, "", "when it registered, joined and left the voters, and was decommissioned").derive(
+        |o, d, to| {
+            let events = life(o, d).into_iter().flat_map(|life| &life.events);
+            to.all(events.map(|(event, since)| format!("{event} {since}")));
         },
     ),
-    Field::new("decommissionedBy", T::Number, "controller id", "the leader that wrote it").derive(|o, d, to| {
-        let origin = controller(o).and_then(|c| o.log().origin(c.mark?.since)).filter(|origin| !origin.in_checkpoint);
-        let leader = origin.and_then(|origin| d.state().image().quorum().leader_of(origin.epoch));
-        to.put(leader.map(|leader| leader.leader));
-    }),
+    Field::new("decommissioned", T::Bool, "", "its registration says that it was decommissioned")
+        .read(|o, to| to.put(controller(o).map(|c| c.mark.is_some()))),
+    Field::new("decommissionedSince", T::Time, "", "when it was decommissioned (an upper bound if from a snapshot)")
+        .derive(|o, d, to| to.put(decommissioned(o, d).map(|since| since.time))),
+    Field::new("decommissionedAt", T::Number, "offset", "the record or snapshot that decommissioned it")
+        .derive(|o, d, to| to.put(decommissioned(o, d).map(|since| since.offset))),
+    Field::new("decommissionedBy", T::Number, "controller id", "the leader that wrote it")
+        .derive(|o, d, to| to.put(decommissioned(o, d).and_then(|since| d.node_history().leader_at(since)))),
     Field::new("decommissionedRanges", T::Text, "", "feature ranges in that registration: kept, permissive or none")
-        .follow(|o, to| to.put(controller(o).filter(|c| c.mark.is_some()).map(|_| ranges(o)))),
-    Field::new("voter", T::Bool, "", "it is a live voter; null in a static quorum").usual().derive(|o, d, to| {
-        let voters = d.state().image().quorum().voters();
-        to.put(voters.zip(controller(o)).map(|(set, c)| set.voters.iter().any(|voter| voter.id.0 == c.id)));
+        .follow(|o, to| match o.record().filter(|_| controller(o).is_some_and(|c| c.mark.is_some())) {
+            Some(MetadataRecord::RegisterController(r)) => to.put(RangeForm::from_registration(r).name()),
+            _ => to.null(),
+        }),
+    Field::new("voter", T::Bool, "", "it is a voter; null if the files do not name the voters").derive(|o, d, to| {
+        let voters = Some(d.state().image().quorum().voter_ids()).filter(|voters| !voters.is_empty());
+        to.put(voters.zip(controller(o)).map(|(voters, c)| voters.contains(&NodeId(c.id))));
     }),
     Field::new("incarnationId", T::Id, "", "the process that registered")
         .volatile()
@@ -160,10 +169,9 @@ pub(in crate::model) static CONTROLLER: &[Field] = &[
             _ => None,
         });
     }),
-    ENDPOINTS.usual(),
-    RELEASE.usual(),
+    ENDPOINTS,
     VERSION_MIN,
-    VERSION_MAX.usual(),
+    VERSION_MAX,
     FEATURES,
 ];
 
@@ -188,6 +196,14 @@ fn controller<'a>(object: &Object<'a>) -> Option<&'a crate::image::Controller> {
     }
 }
 
+fn life<'d>(object: &Object<'_>, derived: &'d Derived<'_>) -> Option<&'d ControllerLife> {
+    derived.controller(controller(object)?.id)
+}
+
+fn decommissioned(object: &Object<'_>, derived: &Derived<'_>) -> Option<Since> {
+    controller(object)?.mark.and_then(|_| life(object, derived)?.since)
+}
+
 /// An entry common to broker and controller registrations.
 enum Said<'a> {
     /// Name, host, port, and the code of the security protocol.
@@ -207,31 +223,9 @@ fn registration<'a>(object: &Object<'a>, each: &mut dyn FnMut(Said<'a>)) {
     }
 }
 
-fn is_mark(name: Text<'_>) -> bool {
-    name.bytes() == marks::DECOMMISSIONED.as_bytes()
-}
-
 /// Whether this is the decommissioning feature entry with its usual range, which is shown as a separate field.
 fn is_plain_mark(name: Text<'_>, range: (i16, i16)) -> bool {
-    is_mark(name) && range == marks::DECOMMISSIONED_RANGE
-}
-
-/// Which of its three forms patched Kafka used for the feature ranges of a decommissioned controller.
-fn ranges(object: &Object<'_>) -> &'static str {
-    let (mut any, mut permissive) = (false, false);
-    registration(object, &mut |part| {
-        if let Said::Feature(name, _, max) = part
-            && !is_mark(name)
-        {
-            any = true;
-            permissive |= max == i16::MAX;
-        }
-    });
-    match (any, permissive) {
-        (false, _) => "none",
-        (true, true) => "permissive",
-        (true, false) => "kept",
-    }
+    name == *marks::DECOMMISSIONED && range == marks::DECOMMISSIONED_RANGE
 }
 
 /// The levels of metadata.version that a node supports.

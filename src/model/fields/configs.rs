@@ -1,7 +1,7 @@
 //! Fields of dynamic, static and effective configs, quotas and producer ids.
 
 use super::{Field, Type as T};
-use crate::analysis::Setting;
+use crate::analysis::{Agreement, ChainLink, ConfigSource, KeyComparison, Setting, ValueGroup};
 use crate::image::Entity;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Config};
@@ -11,7 +11,11 @@ use crate::record::{MetadataRecord, Text};
 use std::borrow::Cow;
 
 const NAME: Field = Field::new("name", T::Text, "", "its key").usual().identity().read(|o, to| match o.id() {
-    Id::Config(_, key) | Id::StaticConfig(_, key) | Id::EffectiveConfig(_, key) | Id::Quota(_, key) => to.put(&**key),
+    Id::Config(_, key)
+    | Id::StaticConfig(_, key)
+    | Id::EffectiveConfig(_, key)
+    | Id::ConfigDifference(key)
+    | Id::Quota(_, key) => to.put(&**key),
     _ => to.null(),
 });
 
@@ -97,22 +101,55 @@ pub(in crate::model) static STATIC_CONFIG: &[Field] = &[
 pub(in crate::model) static EFFECTIVE_CONFIG: &[Field] = &[
     BROKER,
     NAME,
-    Field::new("value", T::Text, "", "the effective value").usual().derive(|o, d, to| {
-        let Some(Setting { key, value: Some(value), record, .. }) = setting(o, d) else {
-            return to.null();
-        };
-        let secret = secrets::is_secret_config(ConfigResourceType::BROKER, key, value);
-        guarded(value, secret || record.is_some_and(|at| !o.records().has_valid_crc(at)), to);
-    }),
-    Field::new(
-        "source",
-        T::Text,
-        "",
-        "where it is set: broker and cluster-default are dynamic, broker-static is the file",
-    )
-    .usual()
-    .derive(|o, d, to| to.put(setting(o, d).map(|setting| setting.source.name()))),
+    Field::new("value", T::Text, "", "the value in force")
+        .usual()
+        .derive(|o, d, to| link_value(in_force(o, d).as_ref(), d, to)),
+    Field::new("source", T::Text, "", "where that is set: broker, cluster-default, broker-static, file or default")
+        .usual()
+        .derive(|o, d, to| to.put(in_force(o, d).map(|link| link.source.name()))),
+    Field::new("dynamic", T::Text, "", "the dynamic config of this broker")
+        .usual()
+        .derive(|o, d, to| link_value(chain(o, d).first(), d, to)),
+    Field::new("clusterDefault", T::Text, "", "the dynamic config of all brokers")
+        .usual()
+        .derive(|o, d, to| link_value(chain(o, d).get(1), d, to)),
+    Field::new("static", T::Text, "", "the value that the broker reported, or the one in its file")
+        .usual()
+        .derive(|o, d, to| link_value(chain(o, d).get(2), d, to)),
     DEFAULT,
+    Field::new("staticFile", T::Text, "", "its file from --server-properties; null if it reported the key").derive(
+        |o, d, to| match (o.id(), chain(o, d).get(2)) {
+            (Id::EffectiveConfig(broker, _), Some(link)) if link.source == ConfigSource::File => {
+                to.put(d.configs().file(*broker).map(|path| path.display().to_string()));
+            }
+            _ => to.null(),
+        },
+    ),
+];
+
+pub(in crate::model) static CONFIG_DIFFERENCE: &[Field] = &[
+    NAME,
+    Field::new("most", T::Text, "", "the most common value, and its brokers; static unless only dynamic ones differ")
+        .usual()
+        .derive(|o, d, to| to.put(comparison(o, d).and_then(|key| key.groups().first().map(ToString::to_string)))),
+    Field::new("others", T::Texts, "", "the other values, and their brokers")
+        .usual()
+        .derive(|o, d, to| to.all(others(o, d).iter().map(ToString::to_string))),
+    Field::new("inForce", T::Text, "", "what the brokers run with, and what overrides the static values")
+        .usual()
+        .derive(|o, d, to| to.put(comparison(o, d).as_ref().map(KeyComparison::describe_in_force))),
+    Field::new("since", T::Time, "", "when the last of the other brokers changed to its value, if the log shows it")
+        .usual()
+        .derive(|o, d, to| {
+            let Id::ConfigDifference(key) = o.id() else { return to.null() };
+            let brokers = others(o, d).into_iter().flat_map(|group| group.brokers);
+            let changes = brokers.filter_map(|broker| d.node_history().static_config_change(broker, key));
+            to.put(changes.filter(|(since, _)| since.is_exact).map(|(since, _)| since.time).max());
+        }),
+    Field::new("differs", T::Bool, "", "the brokers run with different values")
+        .derive(|o, d, to| to.put(comparison(o, d).map(|key| key.agreement == Agreement::Differs))),
+    Field::new("brokers", T::Numbers, "broker ids", "the brokers with other values")
+        .derive(|o, d, to| to.all(others(o, d).into_iter().flat_map(|group| group.brokers))),
 ];
 
 pub(in crate::model) static QUOTA: &[Field] = &[
@@ -198,11 +235,34 @@ fn definition(object: &Object<'_>) -> Option<&'static Config> {
     }
 }
 
-fn setting<'d>(object: &Object<'_>, derived: &'d Derived<'_>) -> Option<&'d Setting> {
+fn chain(object: &Object<'_>, derived: &Derived<'_>) -> Vec<ChainLink> {
     match object.id() {
-        Id::EffectiveConfig(broker, key) => derived.setting(*broker, key),
+        Id::EffectiveConfig(broker, key) => derived.configs().chain(*broker, key).into(),
+        _ => Vec::new(),
+    }
+}
+
+fn in_force(object: &Object<'_>, derived: &Derived<'_>) -> Option<ChainLink> {
+    chain(object, derived).into_iter().find(|link| link.in_force)
+}
+
+fn link_value(link: Option<&ChainLink>, derived: &Derived<'_>, to: &mut dyn Sink) {
+    match link.and_then(|link| link.setting.as_ref()) {
+        Some(setting @ Setting { value: Some(value), .. }) => guarded(value, derived.configs().is_secret(setting), to),
+        _ => to.null(),
+    }
+}
+
+fn comparison(object: &Object<'_>, derived: &Derived<'_>) -> Option<KeyComparison> {
+    match object.id() {
+        Id::ConfigDifference(key) => Some(derived.configs().compare(key.clone())),
         _ => None,
     }
+}
+
+/// The values of a key other than the most common one.
+fn others(object: &Object<'_>, derived: &Derived<'_>) -> Vec<ValueGroup> {
+    comparison(object, derived).iter().flat_map(|key| key.groups().iter().skip(1)).cloned().collect()
 }
 
 fn entity<'o>(object: &'o Object<'_>) -> Option<&'o Entity> {

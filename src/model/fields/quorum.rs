@@ -21,10 +21,16 @@ pub(in crate::model) static PROVENANCE: &[Field] = &[
 ];
 
 pub(in crate::model) static VOTER: &[Field] = &[
-    Field::new("id", T::Number, "controller id", "its node.id").usual().identity().read(|o, to| match o.id() {
-        Id::Voter(id) => to.put(*id),
-        _ => to.null(),
-    }),
+    Field::new("id", T::Number, "controller id", "its node.id").usual().identity().read(|o, to| to.put(voter_id(o))),
+    Field::new("source", T::Text, "", "voters-record if the quorum is dynamic, else leader-change or quorum-state")
+        .usual()
+        .follow(|o, to| {
+            to.put(match o.part() {
+                Part::StaticVoter(Some(_)) => "leader-change",
+                Part::StaticVoter(None) => "quorum-state",
+                _ => "voters-record",
+            });
+        }),
     Field::new("directoryId", T::Id, "", "the directory of its metadata log")
         .usual()
         .read(|o, to| to.put(voter(o).map(|voter| voter.directory))),
@@ -41,11 +47,11 @@ pub(in crate::model) static VOTER: &[Field] = &[
     }),
     Field::new("registered", T::Bool, "", "a controller of this id is registered").usual().derive(|o, d, to| {
         let controllers = d.state().image().cluster().controllers();
-        to.put(voter(o).map(|voter| controllers.contains_key(&voter.id.0)));
+        to.put(voter_id(o).map(|id| controllers.contains_key(&id)));
     }),
     Field::new("decommissioned", T::Bool, "", "that controller was decommissioned").usual().derive(|o, d, to| {
         let controllers = d.state().image().cluster().controllers();
-        to.put(voter(o).map(|voter| controllers.get(&voter.id.0).is_some_and(|c| c.mark.is_some())));
+        to.put(voter_id(o).map(|id| controllers.get(&id).is_some_and(|c| c.mark.is_some())));
     }),
 ];
 
@@ -85,6 +91,13 @@ pub(in crate::model) static ZK_MIGRATION: &[Field] = &[
         });
     }),
 ];
+
+fn voter_id(object: &Object<'_>) -> Option<i32> {
+    match object.id() {
+        Id::Voter(id) => Some(*id),
+        _ => None,
+    }
+}
 
 fn voter<'a>(object: &Object<'a>) -> Option<&'a Voter> {
     match object.part() {
