@@ -33,7 +33,6 @@ pub mod model;
 // Row 8: command logic.
 pub mod activity;
 pub mod audit;
-pub mod carve;
 pub mod compare;
 pub mod diff;
 pub mod history;

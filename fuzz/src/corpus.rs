@@ -144,7 +144,6 @@ impl Seeds {
             "folder" => self.folders(),
             "archive" => self.archives(),
             "properties" => self.properties(),
-            "carve" => self.dumps(),
             "glob" => texts(GLOBS),
             "filter" => filters(),
             "browser" => texts(SCRIPTS),
@@ -218,18 +217,6 @@ impl Seeds {
             .collect()
     }
 
-    /// Pieces of files of the samples, one behind another with other bytes between.
-    fn dumps(&self) -> Vec<Vec<u8>> {
-        let small = || self.files.iter();
-        let pairs = small().zip(small().skip(1));
-        pairs
-            .map(|((_, one), (_, other))| {
-                let cut = other.len() - other.len() / 5;
-                [&[4], &one[..], b"between", &other[..cut], one].concat()
-            })
-            .collect()
-    }
-
     /// Files of the samples by their directories.
     fn small_folders(&self) -> BTreeMap<&str, Vec<(&str, &[u8])>> {
         let mut by_folder: BTreeMap<&str, Vec<(&str, &[u8])>> = BTreeMap::new();
@@ -262,7 +249,14 @@ impl Seeds {
         let forms = folders.flat_map(|(folder, files)| {
             let tar = tar_of(folder, &files);
             let chosen = |choice, bytes: &[u8]| [&[choice], bytes].concat();
-            [chosen(8, &tar), chosen(24, &tar), chosen(0, &gzip_of(&tar)), chosen(0, &zip_of(folder, &files))]
+            let zstd = zstd::encode_all(&tar[..], 1).expect("memory takes all");
+            [
+                chosen(8, &tar),
+                chosen(24, &tar),
+                chosen(0, &gzip_of(&tar)),
+                chosen(0, &zstd),
+                chosen(0, &zip_of(folder, &files)),
+            ]
         });
         forms.collect()
     }

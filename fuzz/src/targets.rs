@@ -1,7 +1,6 @@
 //! One function for each target, with one subject, so that a run is short. What it asserts must hold for any bytes.
 
 use super::cluster;
-use kraftlens::carve;
 use kraftlens::diff::{Selection, diff};
 use kraftlens::ids::{Epoch, Offset, Timestamp};
 use kraftlens::image::State;
@@ -34,7 +33,6 @@ pub const ALL: &[Target] = &[
     ("side_files", side_files),
     ("schema", schema),
     ("properties", properties),
-    ("carve", carve),
     ("folder", folder),
     ("archive", archive),
     ("glob", glob),
@@ -325,7 +323,7 @@ pub fn batches(data: &[u8]) {
 struct Inside(usize);
 
 impl Spans for Inside {
-    const STRICT: bool = true;
+    const CHECKS_UTF8: bool = true;
 
     fn field(&mut self, name: &'static str, start: usize, end: usize) {
         assert!(start <= end && end <= self.0, "{name} at {start} to {end}");
@@ -335,8 +333,8 @@ impl Spans for Inside {
         assert!(start <= end && end <= self.0, "tag {tag} at {start} to {end}");
     }
 
-    fn odd(&mut self, oddity: record::Oddity, at: usize) {
-        assert!(at <= self.0, "{oddity} at {at}");
+    fn invalid_utf8(&mut self, at: usize) {
+        assert!(at <= self.0, "a string at {at}");
     }
 }
 
@@ -481,52 +479,6 @@ pub fn properties(data: &[u8]) {
         }
     }
     let _ = black_box(log::voter_ids(text));
-}
-
-/// Bytes in which batches are looked for.
-pub fn carve(data: &[u8]) {
-    let Some((choice, rest)) = choice(data) else {
-        return;
-    };
-    let mut bytes = rest.to_vec();
-    if choice & 4 != 0 {
-        seal(&mut bytes);
-    }
-    let carving = carve::carve(&bytes, &mut |_| ());
-    let mut at = 0;
-    for batch in &carving.batches {
-        let (position, end) = (batch.found.position.0, batch.found.end().0);
-        assert!(position >= at && end > position && end <= carving.size);
-        at = end;
-        let own = &bytes[position as usize..end as usize];
-        let header = BatchHeader::parse(own).expect("a batch has a header");
-        assert_eq!(header.crc, kraftlens::bytes::crc32c(&own[21..]));
-    }
-    let in_runs: usize = carving.runs.iter().map(|run| run.batches.len()).sum();
-    assert_eq!(in_runs, carving.batches.len());
-    let mut at = 0;
-    for region in carving.regions() {
-        let (position, end) = match region {
-            carve::Region::Run(_, run) => (run.position.0, run.end.0),
-            carve::Region::Gap { position, bytes } => (position.0, position.0 + bytes),
-            carve::Region::Suspect(_) => continue,
-        };
-        assert_eq!(position, at, "regions leave nothing out");
-        at = end;
-    }
-    assert_eq!(at, carving.size);
-    let mut choices = vec![carve::Choice::default()];
-    choices.push(carve::Choice { runs: (0..carving.runs.len().min(4)).collect(), ..carve::Choice::default() });
-    for choice in choices {
-        let chosen = carving.choose(&choice);
-        let mut out = Vec::new();
-        chosen.write(&bytes, &mut out).expect("memory takes all");
-        assert_eq!(out.len() as u64, chosen.size());
-        let offsets = |b: &carve::Batch| (b.found.base_offset, b.found.last_offset);
-        for pair in chosen.batches.windows(2) {
-            assert!(offsets(&pair[0]).1 < offsets(&pair[1]).0, "offsets rise");
-        }
-    }
 }
 
 /// Files in a folder: a choice, then name and content by turns, with separators between them.

@@ -15,10 +15,9 @@ pub(crate) struct HelpArgs {
 }
 
 /// The commands, as people look for them.
-const GROUPS: [(&str, &[&str]); 4] = [
+const GROUPS: [(&str, &[&str]); 3] = [
     ("Look", &["info", "list", "records", "history", "ls", "cat", "find", "tree", "shell"]),
     ("Judge", &["audit", "compare", "preflight", "diff", "whatif", "growth", "explain", "verify", "disks"]),
-    ("Repair", &["carve"]),
     ("More", &["completions", "help"]),
 ];
 
@@ -37,7 +36,7 @@ Examples:
 
 const MORE: &str = "
 PATH is a log directory, its __cluster_metadata-0, a .log or .checkpoint file,
-a directory or archive (.tar, .tar.gz, .zip) with any of these, or - for stdin.
+a directory or archive (tar, tar.gz, tar.zst, zip) of these, or - for stdin.
 
 kraftlens COMMAND --help      what a command does, with examples
 kraftlens help options        shared options, such as --reveal and --schema

@@ -70,7 +70,7 @@ mod tests {
             ("info DIR DIR", "info takes one PATH, which may be a directory of nodes; `compare` takes several"),
             ("diff DIR DIR", ""),
             // Skip the values of flags.
-            ("carve DIR --out DIR", ""),
+            ("audit DIR --baseline DIR", ""),
             ("--schema DIR info DIR", ""),
             ("info DIR", ""),
             ("info nowhere", ""),

@@ -7,7 +7,6 @@
 
 mod audit;
 mod browse;
-mod carve;
 mod cat;
 mod common;
 mod compare;
@@ -123,7 +122,6 @@ enum Command {
     Explain(explain::ExplainArgs),
     Verify(verify::VerifyArgs),
     Disks(disks::DisksArgs),
-    Carve(carve::CarveArgs),
     Completions(completions::CompletionsArgs),
     Help(help::HelpArgs),
     #[command(hide = true)]
@@ -151,7 +149,6 @@ impl Command {
             | Self::Explain(_)
             | Self::Verify(_)
             | Self::Compare(_)
-            | Self::Carve(_)
             | Self::Diff(_)
             | Self::Disks(_)
             | Self::Completions(_)
@@ -346,7 +343,6 @@ fn answer(command: Option<Command>, path: Option<PathBuf>, common: &Common, cons
         (Some(Command::List(args)), None) => list::run(&args, common, console),
         (Some(Command::Verify(args)), None) => verify::run(&args, common, console),
         (Some(Command::Compare(args)), None) => compare::run(&args, common, console),
-        (Some(Command::Carve(args)), None) => carve::run(&args, common, console),
         (Some(Command::Audit(args)), None) => audit::run(&args, common, console),
         (Some(Command::Preflight(args)), None) => preflight::run(&args, common, console),
         (Some(Command::Diff(args)), None) => diff::run(&args, common, console),

@@ -1,11 +1,9 @@
 //! Fix steps for a damaged copy of the log. Lossless steps come first. Never advises starting a voter empty while there
 //! is no leader: it would vote for a candidate that lacks records.
 
-use crate::ids::Offset;
 use crate::image::Image;
 use crate::log::Log;
 use crate::problem::{Code, Fix, Problem, Severity};
-use crate::text::shell_word;
 use std::path::Path;
 
 /// Adds steps that recover from other nodes, drops them for a single voter, and falls back to general advice.
@@ -79,19 +77,13 @@ fn of_damage(problems: &mut [Problem], log: &Log, folder: &Path, (is_voter, is_a
         }
         let stops =
             problem.rest_loads.is_some() && problem.severity == Severity::Error && !problem.code.is_unread_record();
-        if stops
-            && problem.fixes.is_empty()
-            && problem.because.is_none()
-            && let Some((_, steps)) = cut_before(log, problem)
-        {
+        if stops && problem.fixes.is_empty() && problem.because.is_none() {
             problem.fixes.push(Fix::new(format!("save a copy of {folder}")));
             if !is_alone {
                 let what = "check with `kraftlens compare` whether another controller has a log without this record"
                     .to_owned();
                 problem.fixes.push(Fix::new(what));
             }
-            let when = (!is_alone).then_some("if all have it");
-            problem.fixes.extend(steps.map(|what| Fix::new(what).when(when)));
         }
         if problem.code == Code::SnapshotInsideBatch && problem.severity == Severity::Error {
             let what = format!(
@@ -143,25 +135,6 @@ pub(super) fn fill(problem: &mut Problem, is_alone: bool) {
         let sentences = advice.split_inclusive(". ").map(str::trim_end);
         problem.fixes = sentences.map(Fix::new).collect();
     }
-}
-
-/// How to truncate a log before the batch with a record that stops controllers, and the last offset that is left.
-// Checked with Kafka 4.4.0: three voters with such a log elect a leader and keep everything before the batch.
-pub fn cut_before(log: &Log, problem: &Problem) -> Option<(Offset, [String; 2])> {
-    let file = log.segments().iter().find(|file| Some(file.path()) == problem.place.file.as_ref())?;
-    let offset = problem.place.offset.filter(|offset| *offset >= log.apply_from())?;
-    let before = log.batches_of(file).take_while(|batch| batch.header().last_offset() < offset).last()?;
-    let end = before.header().last_offset();
-    let (path, name) = (file.path().to_string_lossy(), file.path().file_name()?.display());
-    let carve = format!(
-        "make a log that ends before the record: `kraftlens carve {} --to {end} --out cut/`",
-        shell_word(&path)
-    );
-    let replace = format!(
-        "with all nodes stopped, put it in place of {name} on each, and move later segments and snapshots away. Everything \
-         after offset {end} is lost, including topics created since"
-    );
-    Some((end, [carve, replace]))
 }
 
 /// Whether copying from another node fixes this: true for file damage, false for records that the leader wrote.

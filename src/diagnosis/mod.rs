@@ -10,7 +10,6 @@ mod schema;
 mod situation;
 
 pub use backup::Backup;
-pub use damage::cut_before;
 pub use disks::{first_problem, judge_disks, look};
 pub use situation::Situation;
 

@@ -50,28 +50,6 @@ pub fn inflate(codec: Codec, bytes: &[u8], limit: u64) -> Result<Vec<u8>, Inflat
     }
 }
 
-/// Decompresses a prefix of `bytes`, stopping at `limit` bytes of output or at the first error.
-pub(crate) fn inflate_head(codec: Codec, bytes: &[u8], limit: u64) -> Vec<u8> {
-    fn head(decoder: impl Read, limit: u64) -> Vec<u8> {
-        let mut out = Vec::new();
-        // What was read before a fault stays in `out`.
-        let _ = decoder.take(limit).read_to_end(&mut out);
-        out
-    }
-    match codec {
-        Codec::Gzip => head(flate2::read::MultiGzDecoder::new(bytes), limit),
-        Codec::Lz4 => Frame::new(bytes).map_or_else(|_| Vec::new(), |f| head(f, limit)),
-        Codec::Zstd => zstd(bytes).map_or_else(|_| Vec::new(), |d| head(d, limit)),
-        Codec::Snappy => {
-            let mut out = Vec::new();
-            // Whole blocks before a fault stay in `out`.
-            let _ = snappy(bytes, limit, &mut out);
-            out
-        }
-        Codec::None | Codec::Unknown(_) => Vec::new(),
-    }
-}
-
 fn bad(error: impl fmt::Display) -> InflateFault {
     InflateFault::Bad(error.to_string())
 }

@@ -9,9 +9,12 @@ use super::search;
 use super::table::{Entry, records};
 use crate::bytes::{Cursor, crc32c};
 use crate::source::{Archive, Files, Source, Worth};
+use crate::text::shell_word;
 use std::path::{Path, PathBuf};
 
 const ZIP: &str = "a zip archive";
+const XZ: &str = "an xz archive";
+const BZIP2: &str = "a bzip2 archive";
 
 /// What a file turned out to be.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -143,15 +146,6 @@ fn is_frame(value: &[u8]) -> bool {
         && c.uvarint().is_ok_and(|version| version <= 0x7fff)
 }
 
-/// Describes the archive or compression format of these bytes, with an article.
-#[cfg(feature = "cli")]
-pub(crate) fn archive(bytes: &[u8]) -> Option<&'static str> {
-    match by_signature(bytes) {
-        Some(Content::Archive(what)) => Some(what),
-        _ => None,
-    }
-}
-
 fn by_signature(bytes: &[u8]) -> Option<Content> {
     const PICTURES: &[(&[u8], &str)] = &[
         (b"\x89PNG\r\n\x1a\n", "a PNG picture"),
@@ -164,9 +158,9 @@ fn by_signature(bytes: &[u8]) -> Option<Content> {
     const ARCHIVES: &[(&[u8], &str)] = &[
         (b"\x1f\x8b", "a gzip archive"),
         (b"PK\x03\x04", ZIP),
-        (b"\xfd7zXZ\0", "an xz archive"),
+        (b"\xfd7zXZ\0", XZ),
         (b"\x28\xb5\x2f\xfd", "a zstd archive"),
-        (b"BZh", "a bzip2 archive"),
+        (b"BZh", BZIP2),
     ];
     let found =
         |list: &[(&[u8], &'static str)]| list.iter().find(|(magic, _)| bytes.starts_with(magic)).map(|(_, what)| *what);
@@ -267,8 +261,15 @@ pub(crate) fn hint(storage: &Files, path: &Path, content: &Content) -> String {
     if storage.archive().is_some_and(Archive::is_one_file) && matches!(content, Content::Archive(ZIP)) {
         return "a zip cannot be read from a pipe: save it to a file first".into();
     }
-    if let Content::Archive(_) = content {
-        return "only .tar, .tar.gz and .zip are supported: unpack it and open the metadata directory in it".into();
+    if let Content::Archive(format) = content {
+        let tool = match *format {
+            XZ => "xz",
+            BZIP2 => "bzip2",
+            _ => return "unpack it and open the metadata directory in it".into(),
+        };
+        let name = path.to_string_lossy();
+        let file = if storage.archive().is_some() { "FILE".into() } else { shell_word(&name) };
+        return format!("decompress it on the way in: {tool} -dc {file} | kraftlens info -");
     }
     /// Larger archives are not searched for a suggestion, since the search repeats for each file that fails to open.
     const MOST_FILES: usize = 1000;

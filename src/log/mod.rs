@@ -17,7 +17,6 @@ mod directory;
 mod expand;
 mod file;
 mod follow;
-mod found;
 mod kind;
 pub mod legacy;
 mod listing;
@@ -53,10 +52,6 @@ pub use codec::{InflateFault, inflate};
 pub(crate) use continuity::REFUSES;
 pub use file::{FileKind, LogFile};
 pub use follow::{Diverged, Follower, News};
-pub use found::{Fault, Found, Holds, Suspect};
-pub(crate) use found::{Piece, find};
-#[cfg(feature = "cli")]
-pub(crate) use kind::archive;
 pub(crate) use misnamed::{SWAPS, offset_in};
 pub use moment::Moment;
 pub use record::{Headers, Record, RecordFault, RecordProblem, Records};

@@ -205,7 +205,6 @@ pub fn test_for(code: &str) -> Option<&'static str> {
         "under-replicated-partition" => "underReplicated",
         "under-min-isr" => "underMinIsr",
         "at-min-isr" => "atMinIsr",
-        "not-preferred-leader" => "notPreferredLeader",
         "reassigned-partition" => "reassigning",
         _ => return None,
     })

@@ -104,12 +104,8 @@ codes! {
     UnreadableFile = "unreadable-file", Error;
     /// A file that you have no permission to read, although Kafka may have.
     NotPermitted = "not-permitted", Warning;
-    /// A batch with attributes, times or producer fields that Kafka never writes in metadata.
-    UnusualBatch = "unusual-batch", Info;
     /// An epoch that does not begin with a leader change record, or has two of them.
     LeaderChangeMismatch = "leader-change-mismatch", Warning;
-    /// An index that does not match its segment.
-    BadIndex = "bad-index", Info;
     /// A file such as quorum-state that contradicts the log.
     SideFileMismatch = "side-file-mismatch", Warning;
     /// An archive, or a member of it, that is truncated or damaged, or has a member twice.
@@ -136,8 +132,6 @@ codes! {
     UnknownTag = "unknown-tag", Warning;
     /// A string that is not UTF-8.
     BadUtf8 = "bad-utf8", Warning;
-    /// Readable bytes that Kafka would have encoded differently.
-    UnusualEncoding = "unusual-encoding", Info;
     /// A record of a type that does not belong in this place.
     MisplacedRecord = "misplaced-record", Warning;
     /// A control record of an unknown type, or one that does not decode.

@@ -41,8 +41,6 @@ const NO_TARGET: &str =
     "An earlier record is missing or damaged, or a controller wrote one that it should not have written.";
 const STOPS_CONTROLLERS: &str =
     "A controller stops at this record each time that it reads it. Brokers skip it and continue.";
-const WRITTEN: &str = "Save a copy of the metadata directory. `kraftlens carve LOG --to OFFSET --out DIR` makes a log that ends \
-                       before the record: what came later is lost.";
 const KEEP_ONE: &str = "Compare the copies of all controllers with `kraftlens compare`, and keep one that lacks the record. If \
                         all have it, do not format a controller, because that does not help.";
 const MIXED: &str = "Check whether files from two copies were mixed.";
@@ -181,7 +179,6 @@ impl Code {
                 READS,
                 "Run kraftlens as the user that Kafka runs as, or with sudo.",
             ),
-            Self::UnusualBatch | Self::UnusualEncoding => help(ODD, READS, NOTHING),
             Self::LeaderChangeMismatch => help(
                 "An epoch has one leader, and begins with its record. Parts of two logs were put together, or a node \
                  led that was not elected.",
@@ -189,11 +186,6 @@ impl Code {
                 MIXED,
             )
             .others(COMPARE),
-            Self::BadIndex => help(
-                "The index was not written completely, or it belongs to another segment.",
-                "Kafka rebuilds an index when it is missing, or fails its check at start.",
-                "Delete the index while the node is down.",
-            ),
             Self::SideFileMismatch => help(
                 "The file is older than the log, or from another copy.",
                 "Kafka usually keeps the file and trusts it.",
@@ -252,31 +244,29 @@ impl Code {
             | Self::UnknownBroker
             | Self::UnknownController
             | Self::UnknownAcl
-            | Self::RemovesNothing => help(NO_TARGET, STOPS_CONTROLLERS, WRITTEN).others(KEEP_ONE),
+            | Self::RemovesNothing => help(NO_TARGET, STOPS_CONTROLLERS, SAVE).others(KEEP_ONE),
             Self::BrokerEpochMismatch => help(
                 "The record was meant for an earlier or later registration of the broker.",
                 STOPS_CONTROLLERS,
-                WRITTEN,
+                SAVE,
             )
             .others(KEEP_ONE),
             Self::DuplicateTopicName | Self::DuplicateTopicId => help(
                 "Two controllers led at once, or parts of two logs were put together.",
                 "A controller stops at the second record. Brokers keep both topics, but find only one by name.",
-                WRITTEN,
+                SAVE,
             )
             .others(KEEP_ONE),
             Self::InvalidValue | Self::DirectoryCountMismatch => help(
                 "The record is damaged, or a controller wrote what it should not have written.",
                 STOPS_CONTROLLERS,
-                WRITTEN,
+                SAVE,
             )
             .others(KEEP_ONE),
-            Self::BadTransaction => help(
-                "A transaction began inside another one, or ended without a beginning.",
-                STOPS_CONTROLLERS,
-                WRITTEN,
-            )
-            .others(KEEP_ONE),
+            Self::BadTransaction => {
+                help("A transaction began inside another one, or ended without a beginning.", STOPS_CONTROLLERS, SAVE)
+                    .others(KEEP_ONE)
+            }
             Self::AbortedTransactionReturns => help(
                 "Records follow the end of an aborted transaction in one batch.",
                 "Controllers drop the aborted records. Brokers apply them, so the two disagree.",

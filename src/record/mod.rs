@@ -33,7 +33,7 @@ pub use generated::metadata::*;
 pub use owned::{Fields, Owned, fields};
 pub use plan::Plan;
 pub use tags::Tags;
-pub use value::{Array, Field, Items, MAX_STRING, Oddity, Spans, Text, Wire};
+pub use value::{Array, Field, Items, MAX_STRING, Spans, Text, Wire};
 
 use crate::bytes::{Cursor, Malformed};
 use value::Counting;

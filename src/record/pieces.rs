@@ -3,7 +3,7 @@
 
 use super::dynamic::{self, List, Struct, Value};
 use super::frame::Frame;
-use super::value::{Field, Oddity, Spans};
+use super::value::{Field, Spans};
 use crate::bytes::{Cursor, Malformed, Read};
 use crate::schema::Schemas;
 use std::ops::Range;
@@ -292,8 +292,6 @@ impl Spans for Seen {
     }
 
     fn unknown_tag(&mut self, _: u32, _: usize, _: usize) {}
-
-    fn odd(&mut self, _: Oddity, _: usize) {}
 }
 
 #[cfg(test)]

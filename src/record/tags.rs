@@ -1,6 +1,6 @@
 //! Tagged fields at the end of a struct. Known ones are decoded into the typed record; unknown ones are kept as bytes.
 
-use super::value::{Oddity, Spans, Wire, field, long_varint, uvarint};
+use super::value::{Spans, Wire, field};
 use crate::bytes::{Cursor, Fault, Malformed, Read};
 use std::fmt;
 
@@ -53,9 +53,6 @@ pub(super) struct TagWalk {
     start: usize,
     known: u32,
     unknown: u32,
-    /// The position of the count, and the highest tag so far. Only used with `Spans::STRICT`.
-    at: usize,
-    greatest: Option<u32>,
 }
 
 /// One tagged field, with a cursor limited to its value.
@@ -76,23 +73,16 @@ impl TagWalk {
             let what = Fault::Short { wanted, left: cursor.left() as u64 };
             return Err(Malformed { at, what });
         }
-        Ok(Self { left, start: cursor.position(), known, unknown: 0, at, greatest: None })
+        Ok(Self { left, start: cursor.position(), known, unknown: 0 })
     }
 
     /// Returns the next known field, reporting unknown ones to `spans`.
     #[inline(always)]
     pub(super) fn next<'a, S: Spans>(&mut self, cursor: &mut Cursor<'a>, spans: &mut S) -> Read<Option<Tag<'a>>> {
-        if S::STRICT && cursor.position() == self.start && long_varint(cursor.since(self.at)) {
-            spans.odd(Oddity::LongVarint, self.at);
-        }
         while let Some(left) = self.left.checked_sub(1) {
             self.left = left;
-            let at = cursor.position();
-            let number = uvarint(cursor, spans)?;
-            if S::STRICT {
-                self.order(number, at, spans);
-            }
-            let size = uvarint(cursor, spans)?;
+            let number = cursor.uvarint()?;
+            let size = cursor.uvarint()?;
             let start = cursor.position();
             cursor.take(size as usize)?;
             if is_known(self.known, number) {
@@ -102,14 +92,6 @@ impl TagWalk {
             spans.unknown_tag(number, start, cursor.position());
         }
         Ok(None)
-    }
-
-    fn order<S: Spans>(&mut self, number: u32, at: usize, spans: &mut S) {
-        match self.greatest {
-            Some(greatest) if number == greatest => spans.odd(Oddity::RepeatedTag(number), at),
-            Some(greatest) if number < greatest => spans.odd(Oddity::TagOrder(number), at),
-            _ => self.greatest = Some(number),
-        }
     }
 
     /// Skips the tagged fields of a struct whose schema defines none.

@@ -10,8 +10,8 @@ use std::marker::PhantomData;
 
 /// Receives field positions while a record is decoded. `()` ignores them.
 pub trait Spans {
-    /// Whether to call [`Spans::odd`]. The checks cost time, so they are skipped by default.
-    const STRICT: bool = false;
+    /// Whether to call [`Spans::invalid_utf8`]. The check costs time, so it is skipped by default.
+    const CHECKS_UTF8: bool = false;
 
     /// A field was read from `start..end` of the value. Nested fields are reported before their parent. For a tagged
     /// field, the range covers only its value.
@@ -20,37 +20,9 @@ pub trait Spans {
     /// A tagged field that the schema does not know was skipped: its tag and its bytes.
     fn unknown_tag(&mut self, tag: u32, start: usize, end: usize);
 
-    /// Byte `at` of the value starts an encoding that is readable, but that Kafka never writes.
-    fn odd(&mut self, oddity: Oddity, at: usize) {
-        let _ = (oddity, at);
-    }
-}
-
-/// An encoding that is readable, but that Kafka never writes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Oddity {
-    /// A varint with more bytes than its number needs.
-    LongVarint,
-    /// A boolean other than 0 or 1. Kafka treats any non-zero byte as true.
-    Bool(u8),
-    /// A string that is not UTF-8. Kafka decodes it with replacement characters.
-    NotUtf8,
-    /// A tag out of ascending order.
-    TagOrder(u32),
-    /// A duplicate tag. The last one wins.
-    RepeatedTag(u32),
-}
-
-impl fmt::Display for Oddity {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::LongVarint => f.write_str("an overlong varint"),
-            Self::Bool(byte) => write!(f, "a boolean of {byte}"),
-            Self::NotUtf8 => f.write_str("a string that is not UTF-8"),
-            Self::TagOrder(tag) => write!(f, "tagged field {tag} out of order"),
-            Self::RepeatedTag(tag) => write!(f, "tagged field {tag} a second time"),
-        }
+    /// Byte `at` of the value starts a string that is not UTF-8. Kafka decodes it with replacement characters.
+    fn invalid_utf8(&mut self, at: usize) {
+        let _ = at;
     }
 }
 
@@ -69,11 +41,11 @@ pub(super) struct Counting<'s, S> {
 }
 
 impl<S: Spans> Spans for Counting<'_, S> {
-    const STRICT: bool = S::STRICT;
+    const CHECKS_UTF8: bool = S::CHECKS_UTF8;
 
     #[inline(always)]
-    fn odd(&mut self, oddity: Oddity, at: usize) {
-        self.inner.odd(oddity, at);
+    fn invalid_utf8(&mut self, at: usize) {
+        self.inner.invalid_utf8(at);
     }
 
     #[inline(always)]
@@ -127,35 +99,15 @@ impl<'a> Wire<'a> for bool {
     const SIZE: Option<usize> = Some(1);
 
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, _: i16, spans: &mut S) -> Read<Self> {
-        let byte = cursor.u8()?;
-        if S::STRICT && byte > 1 {
-            spans.odd(Oddity::Bool(byte), cursor.position().saturating_sub(1));
-        }
-        Ok(byte != 0)
+    fn read<S: Spans>(cursor: &mut Cursor<'a>, _: i16, _: &mut S) -> Read<Self> {
+        Ok(cursor.u8()? != 0)
     }
 }
 
 /// Reads a compact length or count: an unsigned varint of the length plus one, or 0 for null.
 #[inline(always)]
-pub(super) fn compact_length<S: Spans>(cursor: &mut Cursor<'_>, spans: &mut S) -> Read<Option<u32>> {
-    Ok(uvarint(cursor, spans)?.checked_sub(1))
-}
-
-/// Reads an unsigned varint, reporting an overlong encoding to `spans`.
-#[inline(always)]
-pub(super) fn uvarint<S: Spans>(cursor: &mut Cursor<'_>, spans: &mut S) -> Read<u32> {
-    let at = cursor.position();
-    let number = cursor.uvarint()?;
-    if S::STRICT && long_varint(cursor.since(at)) {
-        spans.odd(Oddity::LongVarint, at);
-    }
-    Ok(number)
-}
-
-/// Whether a varint uses more bytes than necessary.
-pub(super) fn long_varint(bytes: &[u8]) -> bool {
-    matches!(bytes, [_, .., 0])
+pub(super) fn compact_length(cursor: &mut Cursor<'_>) -> Read<Option<u32>> {
+    Ok(cursor.uvarint()?.checked_sub(1))
 }
 
 #[inline(always)]
@@ -165,8 +117,8 @@ fn not_null<T>(value: Option<T>, at: usize) -> Read<T> {
 
 impl<'a> Wire<'a> for Option<&'a [u8]> {
     #[inline]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, _: i16, spans: &mut S) -> Read<Self> {
-        let Some(length) = compact_length(cursor, spans)? else {
+    fn read<S: Spans>(cursor: &mut Cursor<'a>, _: i16, _: &mut S) -> Read<Self> {
+        let Some(length) = compact_length(cursor)? else {
             return Ok(None);
         };
         cursor.take(length as usize).map(Some)
@@ -244,15 +196,15 @@ impl<'a> Wire<'a> for Option<Text<'a>> {
     #[inline]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, _: i16, spans: &mut S) -> Read<Self> {
         let at = cursor.position();
-        let Some(length) = compact_length(cursor, spans)? else {
+        let Some(length) = compact_length(cursor)? else {
             return Ok(None);
         };
         if length > MAX_STRING {
             return Err(Malformed { at, what: Fault::LongString(length) });
         }
         let text = Text(cursor.take(length as usize)?);
-        if S::STRICT && !text.is_valid() {
-            spans.odd(Oddity::NotUtf8, at);
+        if S::CHECKS_UTF8 && !text.is_valid() {
+            spans.invalid_utf8(at);
         }
         Ok(Some(text))
     }
@@ -341,7 +293,7 @@ impl<'a, T: Wire<'a>> Wire<'a> for Option<Array<'a, T>> {
     #[inline(always)]
     fn read<S: Spans>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> Read<Self> {
         let at = cursor.position();
-        let Some(len) = compact_length(cursor, spans)? else {
+        let Some(len) = compact_length(cursor)? else {
             return Ok(None);
         };
         let bytes = if let Some(size) = T::SIZE {

@@ -1,11 +1,11 @@
-//! Presents a tar, tar.gz, zip, gzipped file or piped input as a directory tree.
+//! Presents a tar or zip, a tar or file in gzip or zstd, or piped input as a directory tree.
 //!
 //! Uncompressed data (plain tars, stored zip members) is borrowed from the mapped file, and other zip members are
 //! decompressed on demand. Everything else is streamed once, keeping only files relevant to metadata. Decompression
 //! draws on one [`MemoryBudget`] that scales with the archive's size, so a small file cannot exhaust memory.
 
+mod compressed;
 mod expand;
-mod gzip;
 mod index;
 mod keep;
 mod tar;
@@ -17,8 +17,8 @@ use super::{Bytes, Opening, STDIN, read_or_map};
 use crate::error::Place;
 use crate::ids::Position;
 use crate::problem::{Code, Problem, Problems, Severity};
+use compressed::{Compression, Decompressor};
 use expand::Packed;
-use gzip::Gzip;
 pub(crate) use keep::TOPIC_DATA;
 pub use keep::Worth;
 use std::collections::BTreeMap;
@@ -36,6 +36,8 @@ const EACH_BYTE: u64 = 128;
 const ALL_LOOKS: u64 = 1 << 30;
 /// Bytes of a pipe needed to detect its format, including a tar header inside a gzip.
 const LOOKED_AT: usize = 4 << 10;
+/// Enough bytes to decompress a tar header from zstd, which decodes only whole blocks of up to 128 KiB.
+const FIRST_BLOCK: usize = 129 << 10;
 /// The maximum size of a piped tar: 256 GiB.
 const PIPED_AT_MOST: u64 = 256 << 30;
 
@@ -80,8 +82,9 @@ enum Data {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Form {
     Tar,
-    GzipTar,
-    Gzip,
+    CompressedTar(Compression),
+    /// A single compressed file.
+    Compressed(Compression),
     Zip,
     /// A single piped file rather than an archive.
     File,
@@ -93,13 +96,13 @@ impl Form {
         if bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"PK\x05\x06") {
             return Some(Self::Zip);
         }
-        if bytes.starts_with(b"\x1f\x8b\x08") {
+        if let Some(compression) = Compression::detect(bytes) {
             let mut head = Vec::new();
-            let decoder = Gzip::new(bytes);
+            let decoder = Decompressor::new(compression, bytes);
             // On error, use what was decompressed so far.
             let _ = decoder.take(512).read_to_end(&mut head);
             let is_tar = is_tar(&head);
-            return Some(if is_tar { Self::GzipTar } else { Self::Gzip });
+            return Some(if is_tar { Self::CompressedTar(compression) } else { Self::Compressed(compression) });
         }
         is_tar(bytes).then_some(Self::Tar)
     }
@@ -115,10 +118,8 @@ fn is_tar(bytes: &[u8]) -> bool {
 
 /// Whether a file is an archive that can be opened, by its content.
 pub(super) fn is_archive(path: &Path) -> bool {
-    /// Enough to decompress a tar header from a gzip.
-    const LOOKED_AT: u64 = 64 << 10;
     let mut head = Vec::new();
-    let read = std::fs::File::open(path).and_then(|f| f.take(LOOKED_AT).read_to_end(&mut head));
+    let read = std::fs::File::open(path).and_then(|f| f.take(FIRST_BLOCK as u64).read_to_end(&mut head));
     read.is_ok() && Form::of(&head).is_some()
 }
 
@@ -145,11 +146,13 @@ impl Archive {
         archive.allow(bytes.len() as u64);
         match form {
             Form::Tar => archive.index(Tar::new(Plain::new(bytes), u64::MAX), Some(&held)),
-            Form::GzipTar => archive.index(Tar::new(Gzip::new(bytes), u64::MAX), None),
-            Form::Gzip => {
+            Form::CompressedTar(compression) => {
+                archive.index(Tar::new(Decompressor::new(compression, bytes), u64::MAX), None)
+            }
+            Form::Compressed(compression) => {
                 let name = path.file_name().unwrap_or_default().to_string_lossy();
-                let name = name.strip_suffix(".gz").unwrap_or("content");
-                archive.only(Path::new(name), Gzip::new(bytes));
+                let name = name.strip_suffix(".gz").or(name.strip_suffix(".zst")).unwrap_or("content");
+                archive.only(Path::new(name), Decompressor::new(compression, bytes));
             }
             Form::Zip => archive.zip(&held),
             Form::File => {}
@@ -157,10 +160,11 @@ impl Archive {
         Ok(archive)
     }
 
-    /// Reads piped input: a tar or a single file, optionally gzipped.
+    /// Reads piped input: a tar or a single file, optionally compressed.
     pub(super) fn receive(path: &Path, budget: u64, worth: Judge) -> io::Result<Self> {
         let mut piped = Piped::open(path)?;
-        let head = piped.ahead(LOOKED_AT)?;
+        let is_zstd = Compression::detect(piped.ahead(LOOKED_AT)?) == Some(Compression::Zstd);
+        let head = piped.ahead(if is_zstd { FIRST_BLOCK } else { LOOKED_AT })?;
         if head.is_empty() {
             let what = if path == Path::new(STDIN) { "standard input" } else { "the pipe" };
             let words = format!("{what} is empty; check the error output of the command that feeds the pipe");
@@ -173,8 +177,10 @@ impl Archive {
         let mut archive = Self::new(path, form, budget, worth);
         match form {
             Form::Tar => archive.index(Tar::new(Plain::new(piped), PIPED_AT_MOST), None),
-            Form::GzipTar => archive.index(Tar::new(Gzip::new(piped), PIPED_AT_MOST), None),
-            Form::Gzip => archive.only(Path::new(""), Gzip::new(piped)),
+            Form::CompressedTar(compression) => {
+                archive.index(Tar::new(Decompressor::new(compression, piped), PIPED_AT_MOST), None)
+            }
+            Form::Compressed(compression) => archive.only(Path::new(""), Decompressor::new(compression, piped)),
             Form::Zip | Form::File => archive.only(Path::new(""), Plain::new(piped)),
         }
         Ok(archive)
@@ -197,8 +203,8 @@ impl Archive {
     pub fn words(&self) -> &'static str {
         match self.form {
             Form::Tar => "a tar archive",
-            Form::GzipTar => "a gzipped tar archive",
-            Form::Gzip => "a gzip archive",
+            Form::CompressedTar(_) => "a compressed tar archive",
+            Form::Compressed(_) => "a compressed file",
             Form::Zip => "a zip archive",
             Form::File => "a stream",
         }
@@ -237,7 +243,7 @@ impl Archive {
     /// Whether a member is compressed in the archive.
     pub(super) fn is_packed(&self, path: &Path) -> bool {
         self.member(path).is_some_and(|member| match &member.data {
-            Data::Plain(..) => matches!(self.form, Form::GzipTar | Form::Gzip),
+            Data::Plain(..) => matches!(self.form, Form::CompressedTar(_) | Form::Compressed(_)),
             Data::Packed(packed) => !packed.is_stored(),
             Data::Refused(_) => false,
         })

@@ -1,5 +1,5 @@
-//! Full verification of the files. In addition to what a replay finds, runs the expensive checks: the encoding of every
-//! record, unused snapshots, indexes, and the consistency of the small files with the log.
+//! Full verification of the files. In addition to what a replay finds, runs the expensive checks: decoding every
+//! record, unused snapshots, and the consistency of the small files with the log.
 //!
 //! Nothing here affects the state, which `image` builds.
 
@@ -8,10 +8,8 @@
 mod checkpoint;
 mod companion_files;
 mod epochs;
-mod index;
 mod read_loop;
 mod reapplied_records;
-mod repeats;
 mod replay;
 mod start;
 mod walk;
@@ -33,7 +31,7 @@ use walk::Walk;
 pub struct Report {
     /// The metadata directory; `None` if a single file was given.
     pub folder: Option<PathBuf>,
-    /// The files of the state in reading order, then skipped files (checked or not), then indexes and small files.
+    /// The files of the state in reading order, then skipped files (checked or not), then small files.
     pub files: Vec<Checked>,
     /// In order of discovery.
     pub problems: Problems,
@@ -49,7 +47,7 @@ pub struct Report {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checked {
     pub path: Arc<Path>,
-    /// "segment", "checkpoint", "offset index" and so on, or the file name.
+    /// "segment", "checkpoint", or the file name.
     pub kind: &'static str,
     pub role: Role,
     /// In bytes.
@@ -58,8 +56,6 @@ pub struct Checked {
     pub batches: u64,
     /// Records of trusted batches that were read.
     pub records: u64,
-    /// Entries of an index.
-    pub entries: u64,
 }
 
 /// How much was checked.
@@ -73,8 +69,6 @@ pub struct Totals {
     pub batches: u64,
     /// Records of trusted batches.
     pub records: u64,
-    /// Entries of indexes.
-    pub entries: u64,
 }
 
 /// How a file relates to the state.
@@ -92,7 +86,7 @@ pub enum Role {
 
 impl Checked {
     pub(crate) fn beside(path: &Arc<Path>, kind: &'static str, size: u64) -> Self {
-        Self { path: Arc::clone(path), kind, role: Role::Beside, size, batches: 0, records: 0, entries: 0 }
+        Self { path: Arc::clone(path), kind, role: Role::Beside, size, batches: 0, records: 0 }
     }
 }
 
@@ -109,7 +103,6 @@ impl Report {
             totals.bytes = totals.bytes.saturating_add(file.size);
             totals.batches = totals.batches.saturating_add(file.batches);
             totals.records = totals.records.saturating_add(file.records);
-            totals.entries = totals.entries.saturating_add(file.entries);
         }
         totals
     }
@@ -127,7 +120,7 @@ impl Report {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Progress {
-    /// Bytes processed. Each is processed twice: for the state, and to check its encoding.
+    /// Bytes processed. Each is processed twice: for the state, and to check each record.
     pub done: u64,
     /// Twice the bytes of the files that are known so far.
     pub of: u64,
@@ -177,7 +170,7 @@ pub fn verify(path: &Path, options: &Options, watch: &mut dyn FnMut(Progress)) -
         let role = Role::IgnoredFile("bootstrap records for the first leader, not cluster state".into());
         check_alone(&bootstrap, role, &options, &log, &mut report, &mut progress);
     }
-    companion_files::check(&log, &mut report);
+    companion_files::list(&log, &mut report);
     report.at_start = start::steps(&log, &report.problems);
     report.state = Some(state);
     Ok(report)

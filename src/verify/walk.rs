@@ -1,27 +1,22 @@
-//! Walks the batches and records of a file, and reports what is readable but not encoded the way Kafka writes it.
+//! Walks the batches and records of a file, and reports what a replay skips or does not look for.
 
 use super::Checked;
 use super::epochs::Epochs;
-use super::repeats::Repeats;
 use crate::error::Place;
 use crate::image::{DecodedRecord, unknown_tags_problem, unread_problem};
-use crate::log::{Batch, Log, LogFile, Record, TimestampType};
-use crate::problem::{Code, Problem, Problems, Severity};
-use crate::record::{
-    self, ControlRecord, Frame, LeaderChangeMessage, Oddity, SnapshotFooterRecord, SnapshotHeaderRecord, Spans,
-};
+use crate::log::{Batch, Log, LogFile, Record};
+use crate::problem::{Code, Problem, Problems};
+use crate::record::{self, Frame, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, Spans};
 use crate::schema::Schemas;
+use std::collections::BTreeSet;
 use std::sync::Arc;
-
-/// The largest batch that a Raft leader writes: 8 MiB.
-// Kafka: KafkaRaftClient.MAX_BATCH_SIZE_BYTES.
-const LARGEST_BATCH: u32 = 8 << 20;
 
 /// Walks the files of one log.
 #[derive(Debug, Default)]
 pub(super) struct Walk {
     pub(super) epochs: Epochs,
-    repeats: Repeats,
+    /// The misplaced records of the current file, each reported once.
+    misplaced: BTreeSet<String>,
 }
 
 impl Walk {
@@ -40,47 +35,12 @@ impl Walk {
                 self.epochs.batch(&batch, problems);
             }
             if batch.is_trusted() {
-                self.header(&batch);
                 let records = self.records(log, &batch, problems);
                 checked.records = checked.records.saturating_add(records);
             }
             step(u64::from(batch.header().length));
         }
-        self.repeats.close(problems);
-    }
-
-    // Kafka: KafkaRaftClient and RecordsSnapshotWriter write plain batches with the append time.
-    fn header(&mut self, batch: &Batch<'_>) {
-        let header = batch.header();
-        let mut unusual = |sort: &str, words: String| {
-            self.repeats.add(sort, || Problem::new(Code::UnusualBatch, batch.place(), words));
-        };
-        if header.attributes & 0x10 != 0 {
-            unusual("transactional", "a batch with the flag of a producer's transaction".into());
-        }
-        if header.attributes & !0x7f != 0 {
-            let bits = header.attributes;
-            unusual("bits", format!("a batch with attributes {bits:#06x}, of which Kafka uses seven bits"));
-        }
-        if header.delete_horizon().is_some() {
-            unusual("horizon", "a batch with a delete horizon, which only compaction sets".into());
-        }
-        if header.timestamp_type() == TimestampType::LogAppendTime {
-            unusual("time type", "a batch with the timestamp type LogAppendTime".into());
-        }
-        if header.base_timestamp != header.max_timestamp && header.delete_horizon().is_none() {
-            let (base, max) = (header.base_timestamp, header.max_timestamp);
-            unusual("times", format!("a batch with two timestamps, {base} and {max}; a leader gives it one"));
-        }
-        let producer = (header.producer_id, header.producer_epoch, header.base_sequence);
-        if producer != (-1, -1, -1) {
-            let (id, epoch, sequence) = producer;
-            unusual("producer", format!("a batch of producer {id}, epoch {epoch}, sequence {sequence}"));
-        }
-        if header.length > LARGEST_BATCH {
-            let length = header.length;
-            unusual("size", format!("a batch of {length} bytes; leaders write at most {LARGEST_BATCH}"));
-        }
+        self.misplaced.clear();
     }
 
     fn records(&mut self, log: &Log, batch: &Batch<'_>, problems: &mut Problems) -> u64 {
@@ -91,7 +51,6 @@ impl Walk {
             match record {
                 Ok(record) => {
                     batch.check_record(index, &record, problems);
-                    self.frame(batch, &record);
                     if batch.header().is_control() {
                         self.control(batch, &record, problems);
                     } else {
@@ -109,21 +68,6 @@ impl Walk {
         read
     }
 
-    /// Checks a record's frame for unexpected attributes and overlong varints.
-    fn frame(&mut self, batch: &Batch<'_>, record: &Record<'_>) {
-        if record.attributes() != 0 {
-            let words = format!("a record with attributes {:#04x}", record.attributes());
-            self.repeats
-                .add("record attributes", || Problem::new(Code::UnusualEncoding, batch.record_place(record), words));
-        }
-        if frame_length(record) != u64::from(record.length()) {
-            self.repeats.add("record frame", || {
-                let words = "a record with an overlong varint";
-                Problem::new(Code::UnusualEncoding, batch.record_place(record), words)
-            });
-        }
-    }
-
     fn data(&mut self, log: &Log, batch: &Batch<'_>, record: &Record<'_>, problems: &mut Problems) {
         let value = record.value().unwrap_or_default();
         // Problems in replayed records are already reported.
@@ -139,8 +83,8 @@ impl Walk {
                 return;
             }
         }
-        let mut odd = Odd::default();
-        let reading = record::read_with(value, &mut odd);
+        let mut strings = InvalidUtf8(None);
+        let reading = record::read_with(value, &mut strings);
         match &reading {
             Ok(reading) => {
                 let name = type_name(reading.frame.api_key);
@@ -149,14 +93,7 @@ impl Walk {
                     problems.push(unknown_tags_problem(place, name, reading.unknown_tags));
                 }
                 if batch.in_checkpoint() && !in_snapshots(reading.frame.api_key) {
-                    self.repeats.add(&format!("misplaced {name}"), || {
-                        let words = format!("{name} in a snapshot; Kafka writes none there");
-                        Problem::new(Code::MisplacedRecord, batch.record_place(record), words)
-                            .kafka("its loader applies it as a record of the log")
-                    });
-                }
-                if reading.frame.body_at > 3 && reading.frame.body_at != frame_size(&reading.frame) {
-                    odd.odd(Oddity::LongVarint, 0);
+                    self.misplaced(batch, record, &format!("{name} in a snapshot; Kafka writes none there"), problems);
                 }
             }
             Err(unread) if !told => {
@@ -165,25 +102,18 @@ impl Walk {
             Err(_) => {}
         }
         let api_key = Frame::parse(value).map_or(-1, |frame| frame.api_key);
-        odd.tell(type_name(api_key), || batch.record_place(record), problems);
+        strings.report(type_name(api_key), || batch.record_place(record), problems);
     }
 
     // Kafka: RecordsIterator throws on control records that Raft does not write; ControlRecordType treats every key
     // version as 0.
     fn control(&mut self, batch: &Batch<'_>, record: &Record<'_>, problems: &mut Problems) {
         let key = record.key().unwrap_or_default();
-        let mut odd = Odd::default();
-        let Ok(reading) = record::read_control_with(key, record.value().unwrap_or_default(), &mut odd) else {
+        let mut strings = InvalidUtf8(None);
+        let Ok(reading) = record::read_control_with(key, record.value().unwrap_or_default(), &mut strings) else {
             return;
         };
         let place = || batch.record_place(record);
-        if key.len() > 4 || !key.starts_with(&[0, 0]) {
-            let words = format!("a control key of {} bytes, or not of version 0", key.len());
-            problems.push(
-                Problem::new(Code::UnusualEncoding, place(), words)
-                    .kafka("treats every version as 0 and ignores what follows the type"),
-            );
-        }
         if !reading.leftover.is_empty() {
             let words = format!(
                 "a control record of type {} with {} bytes after its end",
@@ -196,28 +126,21 @@ impl Walk {
                     .kafka("ignores them"),
             );
         }
-        if let Some(version) = control_version(&reading.record).filter(|version| *version != 0) {
-            let words =
-                format!("a control record of type {} with version {version}; no release writes one", reading.type_id);
-            problems.push(
-                Problem::new(Code::UnusualEncoding, place(), words)
-                    .values("0", version.to_string())
-                    .kafka("reads it as version 0"),
-            );
-        }
-        odd.tell("control record", place, problems);
+        strings.report("control record", place, problems);
         let kind = reading.type_id;
         let snapshot = matches!(kind, SnapshotHeaderRecord::TYPE | SnapshotFooterRecord::TYPE);
         if !batch.in_checkpoint() && snapshot {
-            self.misplaced(batch, record, "a snapshot header or footer in the log");
+            self.misplaced(batch, record, "a snapshot header or footer in the log", problems);
         }
         if batch.in_checkpoint() && kind == LeaderChangeMessage::TYPE {
-            self.misplaced(batch, record, "a leader change in a snapshot");
+            self.misplaced(batch, record, "a leader change in a snapshot", problems);
         }
     }
 
-    fn misplaced(&mut self, batch: &Batch<'_>, record: &Record<'_>, words: &str) {
-        self.repeats.add(words, || Problem::new(Code::MisplacedRecord, batch.record_place(record), words));
+    fn misplaced(&mut self, batch: &Batch<'_>, record: &Record<'_>, message: &str, problems: &mut Problems) {
+        if self.misplaced.insert(message.to_owned()) {
+            problems.push(Problem::new(Code::MisplacedRecord, batch.record_place(record), message));
+        }
     }
 }
 
@@ -228,114 +151,34 @@ fn in_snapshots(api_key: i16) -> bool {
     matches!(api_key, 0 | 2..=4 | 10..=12 | 14 | 15 | 18 | 21 | 23..=25 | 26 | 27)
 }
 
-fn control_version(record: &ControlRecord<'_>) -> Option<i16> {
-    Some(match record {
-        ControlRecord::LeaderChange(r) => r.version,
-        ControlRecord::SnapshotHeader(r) => r.version,
-        ControlRecord::SnapshotFooter(r) => r.version,
-        ControlRecord::KRaftVersion(r) => r.version,
-        ControlRecord::Voters(r) => r.version,
-        _ => return None,
-    })
-}
-
 fn type_name(api_key: i16) -> &'static str {
     Schemas::builtin().metadata(api_key).map_or("record", |schema| schema.name())
 }
 
-/// Bytes of an unsigned varint without padding.
-fn uvarint_size(number: u64) -> u64 {
-    u64::from(u64::BITS.saturating_sub(number.leading_zeros())).div_ceil(7).max(1)
-}
+/// The position of the first string in a record that is not UTF-8.
+struct InvalidUtf8(Option<usize>);
 
-/// Bytes of a zigzag varint without padding.
-fn varint_size(number: i64) -> u64 {
-    uvarint_size(((number << 1) ^ (number >> 63)) as u64)
-}
-
-fn bytes_size(bytes: Option<&[u8]>) -> u64 {
-    let length = bytes.map_or(-1, |b| i64::try_from(b.len()).unwrap_or(i64::MAX));
-    varint_size(length).saturating_add(bytes.map_or(0, <[u8]>::len) as u64)
-}
-
-/// Bytes of a record's frame as Kafka writes it.
-fn frame_length(record: &Record<'_>) -> u64 {
-    let mut headers = 0u64;
-    let mut size = 0u64;
-    for (key, value) in record.headers() {
-        headers = headers.saturating_add(1);
-        size = size.saturating_add(bytes_size(Some(key))).saturating_add(bytes_size(value));
-    }
-    let body = [
-        1, // attributes
-        varint_size(record.timestamp_delta()),
-        varint_size(i64::from(record.offset_delta())),
-        bytes_size(record.key()),
-        bytes_size(record.value()),
-        varint_size(i64::try_from(headers).unwrap_or(i64::MAX)),
-        size,
-    ]
-    .into_iter()
-    .fold(0, u64::saturating_add);
-    body.saturating_add(varint_size(i64::try_from(body).unwrap_or(i64::MAX)))
-}
-
-/// Bytes of a metadata frame as Kafka writes it.
-fn frame_size(frame: &Frame<'_>) -> usize {
-    let size = |n: i16| uvarint_size(u64::from(n.unsigned_abs()));
-    let all = size(frame.api_key).saturating_add(size(frame.version)).saturating_add(1);
-    usize::try_from(all).unwrap_or(usize::MAX)
-}
-
-/// The encoding anomalies of one record.
-#[derive(Debug, Default)]
-struct Odd {
-    first: Option<(Oddity, usize)>,
-    text: Option<usize>,
-    more: u64,
-}
-
-impl Spans for Odd {
-    const STRICT: bool = true;
+impl Spans for InvalidUtf8 {
+    const CHECKS_UTF8: bool = true;
 
     fn field(&mut self, _: &'static str, _: usize, _: usize) {}
 
     fn unknown_tag(&mut self, _: u32, _: usize, _: usize) {}
 
-    fn odd(&mut self, oddity: Oddity, at: usize) {
-        if oddity == Oddity::NotUtf8 {
-            self.text.get_or_insert(at);
-        } else if self.first.is_none() {
-            self.first = Some((oddity, at));
-        } else {
-            self.more = self.more.saturating_add(1);
-        }
+    fn invalid_utf8(&mut self, at: usize) {
+        self.0.get_or_insert(at);
     }
 }
 
-impl Odd {
-    fn tell(&self, name: &str, place: impl Fn() -> Place, problems: &mut Problems) {
-        if let Some(at) = self.text {
-            let words = format!("{name} with {}, at byte {at} of its value", Oddity::NotUtf8);
+impl InvalidUtf8 {
+    fn report(&self, name: &str, place: impl Fn() -> Place, problems: &mut Problems) {
+        if let Some(at) = self.0 {
+            let message = format!("{name} with a string that is not UTF-8, at byte {at} of its value");
             problems.push(
-                Problem::new(Code::BadUtf8, place(), words)
+                Problem::new(Code::BadUtf8, place(), message)
                     .kafka("reads it with replacement characters, and keeps them in later snapshots"),
             );
         }
-        let Some((oddity, at)) = self.first else {
-            return;
-        };
-        let more = match self.more {
-            0 => String::new(),
-            n => format!(", and {n} more like it"),
-        };
-        let words = format!("{name} with {oddity}, at byte {at} of its value{more}");
-        let problem =
-            Problem::new(Code::UnusualEncoding, place(), words).kafka("reads it, but would encode it differently");
-        problems.push(match oddity {
-            Oddity::RepeatedTag(_) => problem.severity(Severity::Warning).kafka("the last one wins"),
-            _ => problem,
-        });
     }
 }
 

@@ -61,7 +61,7 @@ fn every_target_holds_on_its_seeds_and_on_small_changes_of_them() {
         let changes = match *name {
             "audit" | "browser" => 30,
             "archive" | "folder" | "image" => 100,
-            "batches" | "carve" | "codecs" | "schema" | "side_files" | "filter" | "glob" => 500,
+            "batches" | "codecs" | "schema" | "side_files" | "filter" | "glob" => 500,
             _ => 5000,
         };
         let changed: Vec<_> = (0..changes).map(|n| random.change(&seeds[n % seeds.len()])).collect();

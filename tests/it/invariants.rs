@@ -277,8 +277,8 @@ fn compared(from: &Path, change: impl Fn(&Path)) -> Option<String> {
 
 /// NB-12 with a bad byte on the only node that has offsets 640 to 899. Started as it is, Kafka lost two topics.
 #[test]
-fn records_behind_damage_are_rescued_before_any_start() {
-    let carves = |node: &'static str| {
+fn records_behind_damage_prevent_a_start() {
+    let restarts = |node: &'static str| {
         compared(&case("NB-12-an-empty-disk-beside-a-lagging-one"), |all| {
             let file = all.join(node).join(METADATA).join("00000000000000000000.log");
             let mut bytes = fs::read(&file).unwrap();
@@ -286,9 +286,9 @@ fn records_behind_damage_are_rescued_before_any_start() {
             fs::write(file, bytes).unwrap();
         })
         .unwrap()
-        .contains("carve")
+        .contains("start")
     };
-    assert!(carves("controller-1") && !carves("controller-2"));
+    assert!(!restarts("controller-1") && restarts("controller-2"));
 }
 
 /// The voters are 3001 and 3002. The log of 3003 ends 46 offsets before that of the broker.

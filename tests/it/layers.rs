@@ -13,7 +13,7 @@ const ROWS: &[&[&str]] = &[
     &["kafka"],
     &["image"],
     &["analysis", "model"],
-    &["carve", "diff", "verify", "history", "activity", "preflight", "impact", "audit", "log_dirs", "compare"],
+    &["diff", "verify", "history", "activity", "preflight", "impact", "audit", "log_dirs", "compare"],
     &["tree", "table", "record_text"],
     &["diagnosis"],
     &["page"],

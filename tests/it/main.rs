@@ -8,7 +8,6 @@ mod audit;
 mod broker_configs;
 #[cfg(all(unix, feature = "tui"))]
 mod browser;
-mod carve;
 #[cfg(feature = "cli")]
 mod cases;
 #[cfg(feature = "cli")]

@@ -113,7 +113,11 @@ fn dump_log_is_kafkas_on_odd_logs_and_goes_on_where_kafka_dies() {
         let kafka = fs::read_to_string(folder.join("dump.txt")).unwrap();
         let file = "./00000000000000000000.log";
         let (ours, ..) = records(&folder, &[file, "--format", "dump-log", "--reveal"]);
-        if !DEADLY.contains(&name.as_str()) {
+        if name == "magic-0-and-1" {
+            // Their headers are shown, but not their records.
+            let headers = kafka.lines().filter(|line| !line.starts_with("| "));
+            assert!(ours.lines().filter(|line| !line.starts_with("kraftlens: records of magic")).eq(headers), "{ours}");
+        } else if !DEADLY.contains(&name.as_str()) {
             assert_eq!(ours, kafka, "{name}");
             assert!(!ours.contains("kraftlens: "), "{name}");
         } else {

@@ -72,10 +72,5 @@ fn agrees_with_counts(audit: &Audit, path: &Path) {
     assert!((own..=own + caused).contains(&counts.offline), "{}: {own} + {caused}, {counts:?}", path.display());
     assert!(found("under-replicated-partition") <= counts.under_replicated, "{}", path.display());
     assert!(found("under-min-isr") <= counts.under_min_isr, "{}", path.display());
-    assert_eq!(
-        [found("not-preferred-leader"), found("unavailable-partition")],
-        [counts.not_preferred_leader, counts.leader_not_live],
-        "{}",
-        path.display()
-    );
+    assert_eq!(found("unavailable-partition"), counts.leader_not_live, "{}", path.display());
 }

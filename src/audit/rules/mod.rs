@@ -7,7 +7,6 @@ mod broker_down;
 mod client_push_policy;
 mod client_push_size;
 mod confluent_server;
-mod cordoned_broker;
 mod dangling_acl;
 mod decommissioned_controller;
 mod decommissioned_leader;
@@ -22,7 +21,6 @@ mod early_broker_epoch;
 mod early_decommission;
 mod elr_min_isr;
 mod elr_without_feature;
-mod expired_token;
 mod failed_elections;
 mod falling_epoch;
 mod fast_growth;
@@ -37,7 +35,6 @@ mod ineffective_cordon;
 mod ip_quota_by_name;
 mod leader_without_vote;
 mod lost_directory;
-mod migrating_directory;
 mod migration_dual_write;
 mod migration_left_broker;
 mod migration_never_began;
@@ -47,7 +44,6 @@ mod missing_snapshot;
 mod no_static_configs;
 mod no_voters;
 mod nobody_registered;
-mod not_preferred_leader;
 mod offline_partition;
 mod old_metadata_version;
 mod open_ranges;
@@ -185,7 +181,6 @@ pub const RULES: &[&Rule] = &[
     &weak_scram::RULE,
     &unknown_scram_mechanism::RULE,
     &stillborn_token::RULE,
-    &expired_token::RULE,
     &producer_ids::RULE,
     &frequent_elections::RULE,
     &missing_snapshot::RULE,
@@ -195,13 +190,10 @@ pub const RULES: &[&Rule] = &[
     &reserved_topic::RULE,
     &unreplicated_offsets::RULE,
     &at_min_isr::RULE,
-    &not_preferred_leader::RULE,
     &reassigned_partition::RULE,
     &stopping_broker::RULE,
     &ineffective_cordon::RULE,
-    &cordoned_broker::RULE,
     &unassigned_directory::RULE,
-    &migrating_directory::RULE,
     &confluent_server::RULE,
     &aborted_transaction::RULE,
 ];

@@ -7,9 +7,7 @@ use super::jsonl::Repeats;
 use super::walk::Form;
 use crate::cli::follow::cut_words;
 use crate::ids::Offset;
-use crate::log::{
-    Batch, Codec, Diverged, FileKind, LogFile, Record, RecordFault, RecordProblem, TimestampType, legacy,
-};
+use crate::log::{Batch, Codec, Diverged, FileKind, LogFile, Record, RecordFault, RecordProblem, TimestampType};
 use crate::problem::Problem;
 use crate::record::json::{Json, begin_record};
 use crate::record::{ControlFault, ControlRecord, Frame, Plan, Text, dynamic};
@@ -125,28 +123,6 @@ impl DumpLog {
         out.push('\n');
         self.ours(fault, out);
     }
-
-    /// Writes the single record of an uncompressed batch with magic 0 or 1.
-    fn legacy(&self, batch: &Batch<'_>, out: &mut String) {
-        let header = batch.header();
-        let message = (header.codec() == Codec::None).then(|| legacy::Message::parse(batch.bytes())).flatten();
-        let Some(legacy::Message { key, value }) = message else {
-            let (magic, codec) = (header.magic, header.codec());
-            let words = format!("{OURS}records of magic {magic} with codec {codec} are not read here\n");
-            return out.push_str(&words);
-        };
-        out.push_str(&format!(
-            "| offset: {} {}: {} keySize: {} valueSize: {} isValid: {} crc: {}",
-            header.base_offset,
-            time_type(batch),
-            header.max_timestamp,
-            length(key),
-            length(value),
-            batch.is_crc_right(),
-            header.crc,
-        ));
-        self.data(batch, header.base_offset, value, out);
-    }
 }
 
 fn length(bytes: Option<&[u8]>) -> i64 {
@@ -243,7 +219,7 @@ impl Form for DumpLog {
             self.ours(format_args!("codec {} of the line above", h.codec()), out);
         }
         if h.magic < 2 {
-            self.legacy(batch, out);
+            out.push_str(&format!("{OURS}records of magic {} are not read here\n", h.magic));
         }
     }
 

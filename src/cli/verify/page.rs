@@ -91,12 +91,8 @@ fn list(shown: &[&Problem], report: &Report, page: &mut Page) {
 /// What was checked, what a start does, and what replay says of the snapshots.
 fn checked(report: &Report) -> Vec<Row> {
     let totals = report.totals();
-    let parts = [
-        (totals.bytes, "byte", "bytes"),
-        (totals.batches, "batch", "batches"),
-        (totals.records, "record", "records"),
-        (totals.entries, "index entry", "index entries"),
-    ];
+    let parts =
+        [(totals.bytes, "byte", "bytes"), (totals.batches, "batch", "batches"), (totals.records, "record", "records")];
     let parts = parts.into_iter().filter(|(count, ..)| *count > 0);
     let parts: Vec<String> = parts.map(|(count, one, many)| counted(Thousands(count), one, many)).collect();
     let mut rows = vec![Row::new("checked", parts.join(", "))];
@@ -120,14 +116,7 @@ fn about(file: &Checked, folder: Option<&Path>) -> Vec<String> {
         Role::Used | Role::Beside => String::new(),
     };
     let count = |count: u64| if count == 0 { String::new() } else { Thousands(count).to_string() };
-    vec![
-        name,
-        file.kind.to_owned(),
-        Thousands(file.size).to_string(),
-        count(file.batches),
-        count(file.records.max(file.entries)),
-        note,
-    ]
+    vec![name, file.kind.to_owned(), Thousands(file.size).to_string(), count(file.batches), count(file.records), note]
 }
 
 /// What replay says of a snapshot.

@@ -77,7 +77,6 @@ struct File {
     size: u64,
     batches: u64,
     records: u64,
-    entries: u64,
 }
 
 impl<'a> Document<'a> {
@@ -159,7 +158,6 @@ impl File {
             size: file.size,
             batches: file.batches,
             records: file.records,
-            entries: file.entries,
         }
     }
 }

@@ -84,15 +84,6 @@ pub(super) fn examples() -> Vec<Example> {
             near: vec![stop(1), fence(1)],
         },
         Example {
-            rule: "cordoned-broker",
-            breaks: vec![
-                registration(1, 1).set("CordonedLogDirs", vec![D1]),
-                registration(2, 1).set("CordonedLogDirs", vec![D1, D2]),
-            ],
-            tells: &["broker 1: 1 2", "broker 2: 2 2"],
-            near: vec![registration(1, 1).set("CordonedLogDirs", Vec::<Uuid>::new())],
-        },
-        Example {
             rule: "ineffective-cordon",
             breaks: vec![
                 feature("metadata.version", 29),

@@ -32,10 +32,6 @@ const ANSWERS: &[Answer] = &[
         "tests/cases/BR-49-tokens-and-secrets",
         &[
             ("stillborn-token", &["token tok-b: 2026-01-01 01:00:00 2026-01-01 00:00:00"]),
-            (
-                "expired-token",
-                &["token tok-b: 2026-01-01 00:00:00 User:bob", "token tok-c: 2026-01-02 00:00:00 User:carol"],
-            ),
             ("dropped-config", &["config remote.store.password of topic orders:"]),
         ],
     ),

@@ -62,12 +62,6 @@ pub(super) fn examples() -> Vec<Example> {
             near: vec![moved([1, 2, 3], [D1; 3]).set("Isr", vec![1, 2]).set("AddingReplicas", vec![3])],
         },
         Example {
-            rule: "not-preferred-leader",
-            breaks: vec![change(0).set("Leader", 2)],
-            tells: &["t-0: 2 1 preferred"],
-            near: vec![change(0).set("Leader", 1)],
-        },
-        Example {
             rule: "recovering-partition",
             breaks: vec![unclean()],
             tells: &["t-0: 3"],
@@ -115,19 +109,6 @@ fn directories() -> Vec<Example> {
     const D4: Uuid = Uuid([0x34; 16]);
     let with =
         |directory: Uuid| vec![registration(4, 1).set("LogDirs", vec![D4]), moved([1, 2, 4], [D1, D2, directory])];
-    let old = || {
-        vec![
-            topic("old", U),
-            record("PartitionRecord", 0)
-                .set("PartitionId", 0)
-                .set("TopicId", U)
-                .set("Replicas", vec![1])
-                .set("Isr", vec![1])
-                .set("Leader", 1),
-        ]
-    };
-    let mut at_3_6 = old();
-    at_3_6.push(feature("metadata.version", 14));
     vec![
         Example { rule: "lost-directory", breaks: with(Uuid::LOST), tells: &["t-0: lost 4"], near: with(D4) },
         Example {
@@ -138,7 +119,6 @@ fn directories() -> Vec<Example> {
         },
         Example { rule: "removed-directory", breaks: with(Uuid([0x99; 16])), tells: &["t-0: 4"], near: with(D4) },
         Example { rule: "foreign-directory", breaks: with(D2), tells: &["t-0: 4"], near: with(Uuid([0x99; 16])) },
-        Example { rule: "migrating-directory", breaks: old(), tells: &["old-0: 1"], near: at_3_6 },
     ]
 }
 

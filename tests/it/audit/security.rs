@@ -4,8 +4,8 @@
 use super::{Example, audited, told_by};
 use crate::made::*;
 use kraftlens::audit::Parameters;
-use kraftlens::ids::{Timestamp, Uuid};
-use kraftlens::record::{RecordBuilder, record};
+use kraftlens::ids::Uuid;
+use kraftlens::record::RecordBuilder;
 
 const ANY: (&str, i8) = ("*", 3);
 const READ: i8 = 3;
@@ -178,17 +178,6 @@ pub(super) fn examples() -> Vec<Example> {
             near: vec![scram("bob", 2, 1, 8192)],
         },
         Example {
-            rule: "expired-token",
-            // The last record is 27 seconds after the first.
-            breaks: vec![
-                times("a", 1, 1_700_000_026_999, 1_900_000_000_000),
-                times("b", 1, 1_900_000_000_000, 1_700_000_026_999),
-                record("NoOpRecord", 0),
-            ],
-            tells: &["token a: 2023-11-14 22:13:46 User:carol", "token b: 2023-11-14 22:13:46 User:carol"],
-            near: vec![times("a", 1, 1_700_000_026_000, 1_900_000_000_000), record("NoOpRecord", 0)],
-        },
-        Example {
             rule: "stillborn-token",
             breaks: vec![times("a", 2_000, 9_000, 1_000)],
             tells: &["token a: 1970-01-01 00:00:02 1970-01-01 00:00:01"],
@@ -201,18 +190,6 @@ pub(super) fn examples() -> Vec<Example> {
             near: vec![producer_ids(6000), producer_ids(8000)],
         },
     ]
-}
-
-/// What time it is may be told.
-#[test]
-fn tokens_expire_by_the_time_that_is_told() {
-    let records = [(0, times("a", 1, 1_900_000_000_000, 1_800_000_000_000))];
-    let told = |now| {
-        let parameters = Parameters { now: Some(Timestamp(now)), ..Parameters::default() };
-        told_by("expired-token", &audited(&records, &parameters))
-    };
-    assert_eq!(told(1_800_000_000_000), [""; 0]);
-    assert_eq!(told(1_800_000_000_001), ["token a: 2027-01-15 08:00:00 User:carol"]);
 }
 
 /// ACLs are held against those that may cover them, and not against all: each prefix covers the next.

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 /// The directory and its archives have names of one length, so that columns stay where they are.
 const FOLDER: &str = "copy.dir";
-const ARCHIVES: [&str; 4] = ["copy.tar", "copy.tgz", "copy.zip", "kept.zip"];
+const ARCHIVES: [&str; 5] = ["copy.tar", "copy.tgz", "copy.tar.zst", "copy.zip", "kept.zip"];
 
 pub(super) fn tar_of(folder: &Path, out: impl std::io::Write) {
     let mut tar = tar::Builder::new(out);
@@ -37,6 +37,7 @@ fn pack(sample: &Path, into: &Path, archive: &str) {
     match archive {
         "copy.tar" => tar_of(&folder, create()),
         "copy.tgz" => tar_of(&folder, GzEncoder::new(create(), Compression::fast())),
+        "copy.tar.zst" => tar_of(&folder, zstd::Encoder::new(create(), 1).unwrap().auto_finish()),
         _ => zip_of(&folder, &path, archive == "copy.zip"),
     }
 }
@@ -114,6 +115,19 @@ fn a_cut_tar_is_no_directory_without_a_log() {
         std::fs::write(&path, &whole[..end]).unwrap();
         let ran = kraftlens(["info", arg(&path), "-o", "json"]);
         assert!(ran.status == 2 || ran.out.contains("\"bad-archive\""), "{end}: {}", ran.out);
+    }
+}
+
+#[test]
+fn truncated_zip_and_zstd_are_reported_as_truncated() {
+    let folder = tempfile::tempdir().unwrap();
+    for archive in ["copy.zip", "copy.tar.zst"] {
+        pack(&samples().join("kafka-4.4.0-dynamic/controller-3001"), folder.path(), archive);
+        let path = folder.path().join(archive);
+        let bytes = std::fs::read(&path).unwrap();
+        std::fs::write(&path, &bytes[..bytes.len() - 30]).unwrap();
+        let ran = kraftlens(["audit", arg(&path)]);
+        assert!(ran.status > 0 && (ran.out.clone() + &ran.err).contains("truncated"), "{}{}", ran.out, ran.err);
     }
 }
 

@@ -34,11 +34,12 @@ fn the_weight_that_fails_is_asked_for() {
         (vec!["--fail-on", "never"], 0),
         (vec!["--rule", "recovering-partition"], 1),
         (vec!["--rule", "recovering-partition", "--fail-on", "error"], 0),
-        (vec!["--rule", "not-preferred-leader"], 0),
-        (vec!["--rule", "not-preferred-leader", "--fail-on", "info"], 1),
     ] {
         assert_eq!(audit(&more).status, status, "{more:?}");
     }
+    let tokens = project().join("tests/cases/BR-49-tokens-and-secrets");
+    let info = ["audit", arg(&tokens), "--rule", "dropped-config"];
+    assert_eq!((kraftlens(info).status, kraftlens([&info[..], &["--fail-on", "info"]].concat()).status), (0, 1));
 }
 
 #[test]

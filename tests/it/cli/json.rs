@@ -219,35 +219,6 @@ fn comparisons_fit_their_schema() {
 }
 
 #[test]
-fn carvings_fit_their_schema() {
-    let schema = Schema::read("carve.json");
-    let folder = tempfile::tempdir().unwrap();
-    let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
-    let log = std::fs::read(sample.join("00000000000000000000.log")).unwrap();
-    // Twice, with a hole of zeros and a wrong CRC in the second, and cut at the end.
-    let mut dump = log.clone();
-    dump.extend([0; 300]);
-    dump.extend(&log[..log.len() - 5]);
-    dump[log.len() + 300 + 80] ^= 1;
-    let file = folder.path().join("dump");
-    std::fs::write(&file, dump).unwrap();
-    let out = folder.path().join("out.log");
-    let mut args = vec!["carve", arg(&file), "--format"];
-    let lines = kraftlens([&args[..], &["jsonl"]].concat()).out;
-    args.extend(["json", "--out", arg(&out)]);
-    let ran = kraftlens(&args);
-    let document: Value = serde_json::from_str(&ran.out).unwrap();
-    assert_eq!(schema.check(&document), Ok(()));
-    let lines: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
-    assert_eq!(document["items"].as_array().unwrap(), &lines);
-    let kinds: std::collections::BTreeSet<_> = lines.iter().map(|l| l["kind"].as_str().unwrap()).collect();
-    assert_eq!(kinds.len(), 4, "{kinds:?}");
-    // The second copy adds nothing.
-    assert_eq!(std::fs::read(&out).unwrap(), log);
-    assert_eq!(document["suspects"], 2);
-}
-
-#[test]
 fn preflights_fit_their_schema() {
     let schema = Schema::read("preflight.json");
     let mut folders: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();

@@ -2,7 +2,6 @@
 
 mod archives;
 mod audit;
-mod carve;
 mod copies;
 pub(crate) mod cut;
 mod diff;

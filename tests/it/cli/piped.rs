@@ -37,10 +37,12 @@ fn a_stream_answers_as_the_folder() {
     let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     gzip.write_all(&tar).unwrap();
     let gzip = gzip.finish().unwrap();
+    // Two frames, as parallel compressors write them.
+    let zstd: Vec<u8> = tar.chunks(tar.len() / 2 + 1).flat_map(|half| zstd::encode_all(half, 1).unwrap()).collect();
     for (name, rest) in [("tree", &["/image"][..]), ("verify", &[]), ("diff", &["--from", "1"])] {
         let folder = kraftlens([&[name, arg(&node)], rest].concat());
         let args = [&[name, "-"], rest].concat();
-        for stream in [&tar, &gzip] {
+        for stream in [&tar, &gzip, &zstd] {
             let stream = piped(&args, stream.as_slice());
             let expected = (folder.status, folder.out.replace(arg(&node), "-"));
             assert_eq!((stream.status, stream.out), expected, "{args:?}: {}", stream.err);
@@ -100,6 +102,7 @@ fn what_is_no_metadata_is_told() {
     refused(&mut std::io::empty(), "standard input is empty");
     refused(&mut [0; 10240].as_slice(), "without a metadata directory");
     refused(&mut "tar: /var/lib/kafka: Cannot open\n".as_bytes(), "a text file");
+    refused(&mut &b"\xfd7zXZ\0\0\x04\xe6\xd6\xb4\x46\x02\0\x21\x01\x16\0\0\0"[..], "xz -dc ");
     // Streams that never end.
     refused(&mut std::io::repeat(b'y'), "a text file");
     refused(&mut std::io::repeat(0), "without a metadata directory");

@@ -50,7 +50,7 @@ fn what_is_sound_says_so_and_what_was_checked() {
     let ran = kraftlens(["verify", arg(&path)]);
     assert_eq!((ran.status, ran.err.as_str()), (0, ""));
     let answer = json(&path);
-    assert_eq!((&answer["verdict"], &answer["checked"]["files"]), (&"sound".into(), &9.into()));
+    assert_eq!((&answer["verdict"], &answer["checked"]["files"]), (&"sound".into(), &8.into()));
     assert_eq!((&answer["problems"], &answer["atStart"]), (&Value::Array(vec![]), &Value::Array(vec![])));
 }
 

@@ -91,26 +91,6 @@ pub(super) fn remarks(report: &Report, code: Code) -> u64 {
     counts.filter(|c| c.0 == code).map(|c| c.2).sum()
 }
 
-fn index(entries: &[(i32, i32)], zeros: usize) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    for (relative, position) in entries {
-        bytes.extend(relative.to_be_bytes());
-        bytes.extend(position.to_be_bytes());
-    }
-    bytes.extend(vec![0; zeros]);
-    bytes
-}
-
-fn times(entries: &[(i64, i32)], zeros: usize) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    for (time, relative) in entries {
-        bytes.extend(time.to_be_bytes());
-        bytes.extend(relative.to_be_bytes());
-    }
-    bytes.extend(vec![0; zeros]);
-    bytes
-}
-
 /// A leader change at 0, a level at 1, two topics at 2 and 3 in one batch; where the batches begin.
 fn usual() -> (Folder, [i32; 3]) {
     let mut folder = Folder::new();
@@ -122,67 +102,15 @@ fn usual() -> (Folder, [i32; 3]) {
 }
 
 #[test]
-fn indexes_are_held_against_their_segment() {
-    const OFFSETS: &str = "00000000000000000000.index";
-    const TIMES: &str = "00000000000000000000.timeindex";
-    let (_, [_, second, third]) = usual();
-    let t = TIME.0;
-    // An entry has the last offset of the batch at its position; an active index ends in zeros.
-    for (name, bytes, entries, wrong) in [
-        (OFFSETS, index(&[(1, second), (3, third)], 0), 2, false),
-        (OFFSETS, index(&[(1, second), (3, third)], 80), 2, false),
-        (OFFSETS, index(&[], 160), 0, false),
-        (OFFSETS, index(&[], 0), 0, false),
-        (OFFSETS, index(&[(1, second), (2, third)], 0), 2, true),
-        (OFFSETS, index(&[(1, second + 1)], 0), 1, true),
-        (OFFSETS, index(&[(3, third), (1, second)], 0), 2, true),
-        (OFFSETS, index(&[(1, second)], 3), 1, true),
-        (OFFSETS, index(&[(9, i32::MAX)], 0), 1, true),
-        (OFFSETS, index(&[(-1, -1)], 0), 1, true),
-        (TIMES, times(&[(t, 0)], 0), 1, false),
-        (TIMES, times(&[(t, 3)], 120), 1, false),
-        (TIMES, times(&[], 120), 0, false),
-        (TIMES, times(&[(t + 1, 3)], 0), 1, true),
-        (TIMES, times(&[(t, 4)], 0), 1, true),
-        (TIMES, times(&[(t, 3)], 1), 1, true),
-        ("00000000000000000000.txnindex", vec![0; 34], 1, true),
-        ("00000000000000000000.txnindex", vec![], 0, false),
-    ] {
-        let (folder, _) = usual();
-        folder.beside(name, &bytes);
-        let report = folder.report();
-        codes(&report, &[]);
-        assert_eq!(remarks(&report, Code::BadIndex), u64::from(wrong));
-        let file = report.files.iter().find(|f| f.path.ends_with(name)).unwrap();
-        assert_eq!(file.entries, entries, "{name} {bytes:?}");
-    }
+fn only_an_index_beyond_the_log_shows_a_missing_segment() {
     // Kafka deletes an index that has no segment.
     let (folder, _) = usual();
-    folder.beside("00000000000000000001.index", index(&[(1, 1)], 0));
-    let report = folder.report();
-    codes(&report, &[]);
-    assert_eq!(remarks(&report, Code::BadIndex), 1);
+    folder.beside("00000000000000000001.index", [0, 0, 0, 1, 0, 0, 0, 1]);
+    codes(&folder.report(), &[]);
     // One at the end of the log had a segment when the node ran.
     let (folder, _) = usual();
-    folder.beside("00000000000000000004.index", index(&[(1, 1)], 0));
+    folder.beside("00000000000000000004.index", [0, 0, 0, 1, 0, 0, 0, 1]);
     codes(&folder.report(), &[(Severity::Warning, Code::MissingEnd)]);
-}
-
-#[test]
-fn producer_state_of_a_metadata_log_is_empty() {
-    // i16 version 1, u32 CRC-32C of the count, i32 count 0
-    let empty: &[u8] = &[0, 1, 0x48, 0x67, 0x4b, 0xc7, 0, 0, 0, 0];
-    let name = "00000000000000000004.snapshot";
-    let (folder, _) = usual();
-    folder.beside(name, empty);
-    codes(&folder.report(), &[]);
-    for damaged in
-        [&empty[..9], &[0, 2, 0x48, 0x67, 0x4b, 0xc7, 0, 0, 0, 0], &[0, 1, 0x48, 0x67, 0x4b, 0xc8, 0, 0, 0, 0], &[]]
-    {
-        let (folder, _) = usual();
-        folder.beside(name, damaged);
-        assert_eq!(remarks(&folder.report(), Code::BadIndex), 1);
-    }
 }
 
 #[test]
@@ -300,7 +228,7 @@ fn strings_that_are_no_utf_8_are_told() {
 
 /// Encodings that Kafka reads and does not write.
 #[test]
-fn odd_encodings_are_remarked() {
+fn unusual_encodings_are_harmless() {
     let tag = |tags: &[(u32, &[u8])]| {
         let mut value = vec![
             1, 5, 0, // frame: partition change
@@ -325,42 +253,26 @@ fn odd_encodings_are_remarked() {
         .unwrap();
     let isr: &[u8] = &[2, 0, 0, 0, 1];
     let leader: &[u8] = &[0, 0, 0, 2];
-    for (value, oddities, words) in [
-        (tag(&[(0, isr), (1, leader)]), 0, ""),
-        (tag(&[(1, leader), (0, isr)]), 1, "tagged field 0"),
-        (vec![1, 20, 0, 0], 0, ""),
+    for value in [
+        tag(&[(1, leader), (0, isr)]),
+        tag(&[(0, isr), (0, isr)]),
         // apiKey 20 in two bytes
-        (vec![1, 0x94, 0, 0, 0], 1, "an overlong varint"),
+        vec![1, 0x94, 0, 0, 0],
         // the count of tagged fields in two bytes
-        (vec![1, 20, 0, 0x80, 0], 1, "an overlong varint"),
+        vec![1, 20, 0, 0x80, 0],
     ] {
         let (mut folder, _) = usual();
-        folder.data(1, &[partition.clone(), value.clone()]);
-        let report = folder.report();
-        codes(&report, &[]);
-        assert_eq!(remarks(&report, Code::UnusualEncoding), oddities, "{value:?}: {}", told(&report));
-        assert!(told(&report).contains(words), "{}", told(&report));
+        folder.data(1, &[partition.clone(), value]);
+        codes(&folder.report(), &[]);
     }
-    let (mut folder, _) = usual();
-    folder.data(1, &[partition, tag(&[(0, isr), (0, isr)])]);
-    codes(&folder.report(), &[(Severity::Warning, Code::UnusualEncoding)]);
 }
 
 #[test]
-fn batches_unlike_those_of_a_leader_are_remarked() {
-    for (bits, words) in [
-        (0, ""),
-        (0x10, "producer's transaction"),
-        (0x40, "delete horizon"),
-        (0x08, "LogAppendTime"),
-        (0x80, "attributes"),
-    ] {
+fn batch_attributes_that_no_leader_sets_are_harmless() {
+    // A producer's transaction, a delete horizon, LogAppendTime, and an unused bit.
+    for bits in [0x10, 0x40, 0x08, 0x80] {
         let mut folder = Folder::new();
         folder.batch(1, |b| b.attributes(bits).record(None, Some(&level())));
-        let report = folder.report();
-        codes(&report, &[]);
-        let expected = u64::from(bits != 0);
-        assert_eq!(remarks(&report, Code::UnusualBatch), expected, "{bits:#x}: {}", told(&report));
-        assert!(told(&report).contains(words), "{}", told(&report));
+        codes(&folder.report(), &[]);
     }
 }

@@ -3,7 +3,6 @@
 
 use super::{Answer, Names};
 use crate::compare::{WrongHeader, changes_from};
-use crate::diagnosis::cut_before;
 use crate::ids::{NodeId, Offset};
 use crate::image::State;
 use crate::problem::{Code, Fix, Problem, Severity};
@@ -91,20 +90,14 @@ impl<'a> Names<'a> {
 
     /// Damaged copies without which there is no majority, where no whole one has all that they have. `best` is a whole
     /// one, and `last` the last offset of any.
-    // Checked with Kafka 4.4.0: each node cuts its own log, so that all lose records; started with the log that `carve`
-    // makes of all of them they lose nothing. At a record that stops a controller nothing is cut, and whoever leads hands
-    // it on.
+    // Checked with Kafka 4.4.0: each node cuts its own log, so that all lose records. At a record that stops a controller
+    // nothing is cut, and whoever leads hands it on.
     fn none_whole(&self, damaged: &[usize], best: Option<usize>, last: Option<i64>) -> Answer {
         let (names, folders) = (self.names(damaged), self.folders(damaged));
         let save = self.save_all();
-        if let Some((copy, problem)) = damaged.iter().find_map(|copy| Some((*copy, self.stopped_by(*copy)?))) {
+        if let Some(problem) = damaged.iter().find_map(|copy| self.stopped_by(*copy)) {
             let words = format!("No controller stays up with the log of {names}: {}.", problem.summary);
             let answer = Answer::new(Severity::Error, words).repairs(damaged).step(save);
-            let whole_end = best.and_then(|best| self.copy(best)?.last_offset);
-            let cut = self.states.get(copy).and_then(|state| cut_before(state.image().log(), problem));
-            if let Some((_, [carve, replace])) = cut.filter(|(end, _)| Some(end.0) > whole_end) {
-                return answer.step(carve).step(replace);
-            }
             return match best.and_then(|best| Some((self.folder(best), self.copy(best)?.last_offset?))) {
                 Some((whole, end)) => answer.step(format!(
                     "replace {folders} with a copy of {whole} before any node starts: what came after offset {end} is lost"
@@ -116,27 +109,13 @@ impl<'a> Names<'a> {
             self.voting().chain(damaged.iter().copied()).filter_map(|copy| self.kept(copy)).max().unwrap_or_default();
         let answer = Answer::new(Severity::Error, format!("Do not start any node yet: the log of {names} is damaged."))
             .repairs(damaged)
-            .step(save)
-            .step(self.joined())
-            .step("stop if carve leaves out offsets after the newest snapshot: they must come from another node or a backup")
-            .step(format!("put that log in place of the *.log files in {folders} before any node starts"))
-            .step("run this comparison again to see which node must start first");
+            .step(save);
         match last.filter(|last| *last >= kept.0) {
             Some(last) => answer.why(format!(
                 "each node truncates its log at the damage when it starts, and offsets {kept} to {last} would be lost"
             )),
             None => answer,
         }
-    }
-
-    /// How the sound parts of all logs become one.
-    fn joined(&self) -> String {
-        let logs = self.members().filter(|member| self.has_log(member.copy)).map(|member| self.folder(member.copy));
-        let logs: Vec<String> = logs.map(|folder| format!("{folder}/*.log")).collect();
-        format!(
-            "combine their intact parts: `cat {} > all.img`, then `kraftlens carve all.img --out whole/`",
-            logs.join(" ")
-        )
     }
 
     /// What is left of the log of a copy when its node has opened it: the offset after it.

@@ -1,0 +1,100 @@
+//! Streaming gzip and zstd decompression.
+
+use super::tar::{Plain, Stream};
+use flate2::bufread::GzDecoder;
+use std::io::{self, BufRead, Read};
+use zstd::stream::read::Decoder as ZstdDecoder;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Compression {
+    Gzip,
+    Zstd,
+}
+
+impl Compression {
+    /// Detects the compression by its magic number.
+    pub(super) fn detect(bytes: &[u8]) -> Option<Self> {
+        match bytes {
+            [0x1f, 0x8b, 0x08, ..] => Some(Self::Gzip),
+            [0x28, 0xb5, 0x2f, 0xfd, ..] => Some(Self::Zstd),
+            _ => None,
+        }
+    }
+
+    fn describe(self, error: io::Error) -> io::Error {
+        let name = if self == Self::Gzip { "gzip" } else { "zstd stream" };
+        let message = match error.kind() {
+            io::ErrorKind::UnexpectedEof => format!("the {name} is truncated"),
+            io::ErrorKind::TimedOut => return error,
+            _ => format!("the {name} is damaged: {error}"),
+        };
+        io::Error::new(error.kind(), message)
+    }
+}
+
+/// A stream of one or more gzip members or zstd frames, read to the end so that all checksums are verified.
+pub(super) struct Decompressor<R: BufRead> {
+    compression: Compression,
+    /// The input between two frames.
+    input: Option<Plain<R>>,
+    frame: Option<Frame<Plain<R>>>,
+    position: u64,
+}
+
+enum Frame<R> {
+    Gzip(Box<GzDecoder<R>>),
+    Zstd(ZstdDecoder<'static, R>),
+}
+
+impl<R: BufRead> Decompressor<R> {
+    pub(super) fn new(compression: Compression, input: R) -> Self {
+        Self { compression, input: Some(Plain::new(input)), frame: None, position: 0 }
+    }
+}
+
+impl<R: BufRead> Read for Decompressor<R> {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        loop {
+            if let Some(input) = self.input.take() {
+                self.frame = Some(match self.compression {
+                    Compression::Gzip => Frame::Gzip(Box::new(GzDecoder::new(input))),
+                    // The library refuses windows above 128 MiB, which bounds the memory.
+                    Compression::Zstd => Frame::Zstd(ZstdDecoder::with_buffer(input)?.single_frame()),
+                });
+            }
+            let (read, input) = match &mut self.frame {
+                Some(Frame::Gzip(decoder)) => (decoder.read(out), decoder.get_ref()),
+                Some(Frame::Zstd(decoder)) => (decoder.read(out), decoder.get_ref()),
+                None => return Ok(0),
+            };
+            let read = read.map_err(|error| self.compression.describe(error))?;
+            self.position = input.position();
+            if read > 0 || out.is_empty() {
+                return Ok(read);
+            }
+            let mut rest = self.frame.take().map(|frame| match frame {
+                Frame::Gzip(decoder) => decoder.into_inner(),
+                Frame::Zstd(decoder) => decoder.finish(),
+            });
+            // Tapes are padded with zeros, and a pipe's writer might never close it.
+            let next = rest.as_mut().and_then(|rest| rest.fill_buf().ok()?.first().copied());
+            self.input = rest.filter(|_| next.is_some_and(|byte| byte != 0));
+        }
+    }
+}
+
+impl<R: BufRead> Stream for Decompressor<R> {
+    fn skip(&mut self, bytes: u64) -> io::Result<u64> {
+        io::copy(&mut self.by_ref().take(bytes), &mut io::sink())
+    }
+
+    fn position(&self) -> u64 {
+        self.position
+    }
+
+    fn finish(&mut self, _: u64) -> io::Result<()> {
+        /// An upper bound on trailing padding.
+        const FILLING: u64 = 1 << 20;
+        self.skip(FILLING).map(drop)
+    }
+}
