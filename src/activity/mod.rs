@@ -4,12 +4,14 @@
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
+mod exit;
 mod registrations;
 mod shutdown;
 mod steps;
 
+pub use exit::{Exit, has_broker_files, has_clean_shutdown_file};
 pub use registrations::{Flapping, Process, Registration, Registrations, Role};
-pub use shutdown::{Leaves, Shutdown};
+pub use shutdown::{Leaves, Shutdown, Stop, stopped_majority};
 pub use steps::{Kind, Step};
 
 use crate::ids::{Epoch, NodeId, Offset, Timestamp};
@@ -84,6 +86,8 @@ pub struct Election {
     pub offset: Offset,
     /// When it was written.
     pub time: Timestamp,
+    /// When the last metadata record of the epoch was written. `None` if the leader never became the active controller.
+    pub active_until: Option<Timestamp>,
 }
 
 /// A snapshot of the directory.
@@ -164,6 +168,9 @@ impl Growth {
     /// Collects the elections and registrations in a batch.
     fn look(&mut self, batch: &Batch<'_>, register: &mut Register) {
         let header = batch.header();
+        if let Some(election) = self.elections.last_mut().filter(|e| e.epoch == header.epoch && !header.is_control()) {
+            election.active_until = Some(header.max_timestamp);
+        }
         for record in batch.records().map_while(Result::ok) {
             let value = record.value().unwrap_or_default();
             if header.is_control() {
@@ -174,6 +181,7 @@ impl Growth {
                         leader: NodeId(change.leader_id),
                         offset: record.offset(),
                         time: record.timestamp(),
+                        active_until: None,
                     });
                 }
                 continue;
@@ -242,6 +250,17 @@ impl Growth {
         u64::try_from(bytes.saturating_mul(Self::DAY).checked_div(written)?).ok()
     }
 
+    /// The elections at the end of the log whose winners wrote nothing else, although a leader writes NoOp records as
+    /// soon as a majority has fetched its leader change. Empty in a cluster that does not write them.
+    pub fn fruitless_elections(&self) -> &[Election] {
+        /// More batches than a new leader writes before its first NoOp record.
+        const AT_START: usize = 4;
+        if self.no_ops().records == 0 && self.batches > self.elections.len().saturating_add(AT_START) as u64 {
+            return &[];
+        }
+        self.elections.rsplit(|election| election.active_until.is_some()).next().unwrap_or_default()
+    }
+
     /// The nodes that keep re-registering.
     pub fn flapping(&self) -> impl Iterator<Item = (&Registrations, Flapping)> {
         let all = self.registrations.iter();
@@ -281,7 +300,7 @@ fn snapshots(log: &Log) -> Vec<Snapshot> {
             let batch = log.batch_with(last)?;
             Some(batch.header().max_timestamp)
         };
-        (!kind.is_format_time()).then(|| Snapshot {
+        (!kind.is_format_time() && log.reaches(last)).then(|| Snapshot {
             end,
             epoch,
             bytes: log.storage().size(path).unwrap_or(0),

@@ -51,7 +51,7 @@ pub struct Process {
 /// A node that keeps re-registering, or whose id several processes use in turn.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Flapping {
-    /// How many registrations followed the first one.
+    /// How often another process took over. One process may register several times, as brokers of 3.7 do.
     pub again: u64,
     pub first: Registration,
     pub last: Registration,
@@ -60,7 +60,7 @@ pub struct Flapping {
 }
 
 impl Flapping {
-    /// Re-registrations per minute; `None` if no time passed.
+    /// Restarts per minute; `None` if no time passed.
     pub fn per_minute(&self) -> Option<f64> {
         let passed = self.last.time.0.saturating_sub(self.first.time.0);
         (passed > 0).then(|| self.again as f64 * 60_000.0 / passed as f64)
@@ -71,7 +71,7 @@ impl Registrations {
     /// Registrations at most ten minutes apart form a run. Restarts for an upgrade or config change cause only short
     /// runs.
     const TOGETHER: i64 = 600_000;
-    /// The number of re-registrations in a run that counts as flapping.
+    /// The number of restarts in a run that counts as flapping.
     const OFTEN: u64 = 5;
 
     /// The longest abnormal run of registrations; `None` for a healthy node.
@@ -90,15 +90,9 @@ impl Registrations {
 fn run(registrations: &[Registration]) -> Option<Flapping> {
     let (first, last) = registrations.first().zip(registrations.last())?;
     let mut seen = std::collections::BTreeSet::new();
-    let mut returns = 0u64;
-    let mut before = None;
-    for registration in registrations {
-        let process = registration.process;
-        let known = !seen.insert(process);
-        returns = returns.saturating_add(u64::from(known && before != Some(process)));
-        before = Some(process);
-    }
-    Some(Flapping { again: (registrations.len() as u64).saturating_sub(1), first: *first, last: *last, returns })
+    let turns = || registrations.chunk_by(|a, b| a.process == b.process).filter_map(<[_]>::first);
+    let returns = turns().filter(|turn| !seen.insert(turn.process)).count() as u64;
+    Some(Flapping { again: turns().skip(1).count() as u64, first: *first, last: *last, returns })
 }
 
 /// Collects registrations.

@@ -10,6 +10,8 @@ type Holds = fn(&Context<'_>, &Problem, &Problem) -> bool;
 /// Effect, cause, and the label under which the cause counts its partitions.
 const LINKS: &[(&str, &str, Option<&str>, Holds)] = &[
     ("failed-elections", "server-properties", None, |_, _, _| true),
+    ("failed-elections", "lost-majority", None, |_, _, _| true),
+    ("failed-elections", "unfollowed-leader", None, |_, _, _| true),
     ("unavailable-partition", "broker-down", Some("led by it"), is_led_by_starting),
     ("unavailable-partition", "unregistered-broker", Some("led by it"), is_led_by_nobody),
     ("under-replicated-partition", "recovering-partition", Some("out of sync"), has_all_of),

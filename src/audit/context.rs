@@ -15,7 +15,7 @@ use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels;
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};
 use crate::kafka::tools::AdminCommand;
-use crate::log::{Log, ServerProperties};
+use crate::log::{Log, QuorumState, ServerProperties};
 use crate::preflight::{Cluster, Given};
 use crate::problem::{Code, Command, Problem, Problems};
 use crate::source::RecordRef;
@@ -199,6 +199,15 @@ impl<'a> Context<'a> {
     pub fn members(&self) -> &Cluster {
         let of = || Cluster::of(self.image(), &self.parameters.given);
         self.members.get_or_init(of)
+    }
+
+    /// The node's quorum-state, unless an earlier state was requested: the file describes only the end of the log.
+    pub fn quorum_state(&self) -> Option<&'a QuorumState> {
+        self.log()
+            .side_files()
+            .quorum_state
+            .as_ref()
+            .filter(|_| !self.parameters.given.earlier && !self.log().goes_on())
     }
 
     pub fn growth(&self) -> &Growth {

@@ -196,6 +196,11 @@ pub fn rule(code: Code) -> Option<&'static Rule> {
     RULES.iter().copied().find(|rule| Code::Rule(rule.code) == code)
 }
 
+/// Whether a problem with this code means that there is no active controller, so that admin commands time out.
+pub fn means_no_leader(code: Code) -> bool {
+    rules::OF_NO_LEADER.iter().any(|rule| Code::Rule(rule.code) == code)
+}
+
 /// Whether a problem is only a setting that should be changed.
 pub fn is_setting(problem: &Problem) -> bool {
     problem.severity < Severity::Error && rules::OF_SETTINGS.iter().any(|rule| Code::Rule(rule.code) == problem.code)
@@ -259,7 +264,8 @@ fn before_checkpoint(mut audit: Audit, parameters: &Parameters) -> Audit {
         return audit;
     }
     // The state before the shutdown is unknown.
-    if found.is_end() && audit.state.image().cluster().brokers().values().all(|broker| broker.fenced) {
+    if found.is_end(audit.state.image()) && audit.state.image().cluster().brokers().values().all(|broker| broker.fenced)
+    {
         for problem in &mut audit.ruled {
             if OF_A_SHUTDOWN.contains(&problem.code.as_str()) {
                 problem.severity = Severity::Info;

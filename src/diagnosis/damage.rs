@@ -10,11 +10,7 @@ use std::path::Path;
 pub(super) fn complete(problems: &mut [Problem], image: &Image) {
     let side_files = image.log().side_files();
     let own = side_files.meta_properties.as_ref().and_then(|file| file.node_id);
-    let mut voters = image.quorum().voter_ids();
-    if voters.is_empty() {
-        let known = side_files.quorum_state.as_ref().and_then(|file| file.current_voters.clone());
-        voters = known.into_iter().flatten().collect();
-    }
+    let voters = image.quorum().voter_ids();
     let is_voter = own.is_none_or(|own| voters.is_empty() || voters.contains(&own));
     let is_alone = is_voter && voters.len() == 1;
     if let Some(folder) = image.log().folder() {

@@ -88,7 +88,11 @@ impl Diagnosis {
             None if self.is_unknown => {
                 format!("{situation} These files do not show the state before that.")
             }
-            None if !self.is_complete || matches!(self.situation, Situation::NeverStarted) => situation,
+            None if !self.is_complete
+                || matches!(self.situation, Situation::NeverStarted | Situation::AwaitingLeader) =>
+            {
+                situation
+            }
             None => format!("{situation} {}", self.caveat.as_deref().unwrap_or("Nothing is wrong.")),
             Some(_) => self.first().unwrap_or(situation),
         }
@@ -198,7 +202,7 @@ pub fn judged(audit: &Audit) -> Vec<Problem> {
     save_before_start(&mut all);
     damage::complete(&mut all, state.image());
     // Nothing in the state can be fixed before there is a leader.
-    let blocks = |problem: &Problem| problem.code.as_str() == "failed-elections";
+    let blocks = |problem: &Problem| crate::audit::means_no_leader(problem.code);
     if all.iter().any(blocks) {
         all.sort_by_key(|p| {
             !(blocks(p) && p.because.is_none() || p.severity == Severity::Error && crate::audit::is_of_copy(p))

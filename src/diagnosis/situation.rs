@@ -1,9 +1,10 @@
 //! What state a cluster was in when its log ended.
 
 use super::PointInTime;
+use crate::activity::{Exit, Stop};
 use crate::audit::Audit;
 use crate::ids::{Offset, Timestamp};
-use crate::log::{FileKind, LogFile};
+use crate::log::{FileKind, Log, LogFile};
 use crate::problem::Code;
 use crate::text::{Utc, counted};
 use serde::Serialize;
@@ -20,13 +21,15 @@ pub enum Situation {
         /// The last record that is left.
         last: PointInTime,
     },
-    /// The controllers have failed to elect a leader for a long time.
+    /// This node ran without an active controller: elections kept failing, or too few voters were left.
     NoLeader {
         /// The last record; null if there never was a leader.
         last: Option<PointInTime>,
     },
-    /// Formatted, and no controller has led yet.
+    /// Formatted, and nothing else.
     NeverStarted,
+    /// Started, but it has received no record yet. The other voters may not have been started.
+    AwaitingLeader,
     /// A single file or only a snapshot, which does not show whether the cluster was running.
     PartOfIt {
         /// The last record that it represents.
@@ -36,14 +39,14 @@ pub enum Situation {
     Stopped {
         /// The record with which the last of them left.
         since: PointInTime,
-        /// Whether all brokers did a controlled shutdown.
-        in_order: bool,
+        /// Whether the shutdown was clean.
+        how: Stop,
         /// The last record, if the controllers kept running long after the brokers stopped.
         controllers_until: Option<PointInTime>,
     },
-    /// Brokers had registered but were not serving clients yet.
+    /// Nodes had been started again after a stop, but no broker was serving clients yet.
     Starting {
-        /// The first of their registrations.
+        /// The first registration of a broker, or else the election.
         since: PointInTime,
     },
     /// Something was up: the copy was taken from a running node, or the process was killed.
@@ -62,7 +65,8 @@ pub enum Situation {
 }
 
 impl Situation {
-    pub(super) fn of(audit: &Audit) -> Self {
+    /// Derives the situation from the end of the log and the files beside it.
+    pub fn of(audit: &Audit) -> Self {
         let image = audit.state.image();
         let (log, at) = (image.log(), image.provenance());
         let last = PointInTime { offset: at.offset, time: at.time };
@@ -71,36 +75,33 @@ impl Situation {
         if found.any(|(code, ..)| code == Code::MissingEnd) && !log.goes_on() {
             return known.map_or(Self::LogGone, |last| Self::LogCut { last });
         }
-        if audit.ruled.iter().any(|problem| problem.code.as_str() == "failed-elections") {
+        if audit.ruled.iter().any(|problem| crate::audit::means_no_leader(problem.code)) {
             return Self::NoLeader { last: known };
         }
         // The end offset of a renamed snapshot is unknown.
         let is_unnamed = matches!(log.checkpoint().map(LogFile::kind), Some(FileKind::UnnamedCheckpoint { .. }));
         if at.offset < Offset(0) && !is_unnamed {
-            return Self::NeverStarted;
+            // Formatting writes neither a segment nor quorum-state.
+            let has_run = !log.segments().is_empty() || log.side_files().quorum_state.is_some();
+            return if has_run { Self::AwaitingLeader } else { Self::NeverStarted };
         }
+        let last = last_record(log).filter(|end| end.offset > last.offset).unwrap_or(last);
         if let Some((shutdown, _)) = &audit.shutdown {
             let since = PointInTime { offset: shutdown.offset, time: shutdown.time };
-            return match shutdown.is_over() {
-                true => Self::Starting { since },
-                false => Self::Stopped {
-                    since,
-                    in_order: shutdown.is_in_order(),
-                    controllers_until: shutdown.left_controllers().then_some(last),
-                },
+            let controllers_until = shutdown.left_controllers().then_some(last);
+            return match shutdown.restart {
+                _ if shutdown.is_over() => Self::Starting { since },
+                Some((offset, time)) if controllers_until.is_none() => {
+                    Self::Starting { since: PointInTime { offset, time } }
+                }
+                _ => Self::Stopped { since, how: shutdown.stop(log), controllers_until },
             };
         }
         if log.folder().is_none() || log.segments().is_empty() {
             return Self::PartOfIt { last };
         }
         let brokers = image.cluster().brokers().values().filter(|broker| !broker.fenced).count();
-        // Kafka: UnifiedLog.close writes a producer snapshot at the end of the log; so does rolling a segment.
-        let has = |extension| {
-            log.folder()
-                .zip(log.log_end())
-                .is_some_and(|(folder, end)| log.storage().is_file(&folder.join(format!("{:020}.{extension}", end.0))))
-        };
-        Self::Running { last, brokers, closed: has("snapshot") && !has("log"), goes_on: log.goes_on() }
+        Self::Running { last, brokers, closed: Exit::detect(log) == Exit::Closed, goes_on: log.goes_on() }
     }
 
     /// The heading for a list of problems: `2 problems on 2026-01-01 at 00:29:41 UTC`.
@@ -118,22 +119,34 @@ impl Situation {
         match self {
             Self::LogGone => "The metadata log is gone.".to_owned(),
             Self::LogCut { last } => format!("What is left of the log ends {}.", on(last.time)),
-            Self::NoLeader { last: None } => "The controllers have never elected a leader.".to_owned(),
-            Self::NoLeader { last: Some(last) } => format!("There has been no leader since {}.", Utc(last.time)),
+            Self::NoLeader { last: None } => {
+                "This node was started, but has never had an active controller.".to_owned()
+            }
+            Self::NoLeader { last: Some(last) } => {
+                format!("This node has had no active controller since {}.", Utc(last.time))
+            }
             Self::NeverStarted => "Formatted, but never started: there is no cluster state here yet.".to_owned(),
+            Self::AwaitingLeader => {
+                "Started, but it has seen no leader yet: there is no cluster state here.".to_owned()
+            }
             Self::PartOfIt { last } if last.offset < Offset(0) => format!("This is the state {}.", on(last.time)),
             Self::PartOfIt { last } => {
                 format!("This is the state {} (up to offset {}).", on(last.time), last.offset)
             }
+            Self::Stopped { since, how: Stop::Unfinished, .. } => format!(
+                "A shutdown began {}, but this node was killed or copied before it ended. Kafka recovers its logs at \
+                 the next start.",
+                on(since.time)
+            ),
             Self::Stopped { since, controllers_until: Some(last), .. } => format!(
                 "All brokers were stopped {}, and the controllers kept running until {}.",
                 on(since.time),
                 Utc(last.time)
             ),
-            Self::Stopped { since, in_order: true, .. } => format!("Shut down cleanly {}.", on(since.time)),
-            Self::Stopped { since, in_order: false, .. } => format!("Stopped {}.", on(since.time)),
+            Self::Stopped { since, how: Stop::Clean, .. } => format!("Shut down cleanly {}.", on(since.time)),
+            Self::Stopped { since, how: Stop::Unknown, .. } => format!("Stopped {}.", on(since.time)),
             Self::Starting { since } => {
-                format!("The brokers registered {} but were not serving clients yet.", on(since.time))
+                format!("The cluster was starting {}: no broker was serving clients yet.", on(since.time))
             }
             Self::Running { last, brokers: 0, goes_on: false, .. } => format!("The log ends {}.", on(last.time)),
             Self::Running { last, brokers: 0, goes_on: true, .. } => format!("No broker was up {}.", on(last.time)),
@@ -148,6 +161,13 @@ impl Situation {
             }
         }
     }
+}
+
+/// The last record of any kind. The provenance of an image ignores elections.
+fn last_record(log: &Log) -> Option<PointInTime> {
+    let batch = log.batches().rev().find(|batch| batch.counts() && log.reaches(batch.header().last_offset()))?;
+    let header = batch.header();
+    (!batch.in_checkpoint()).then_some(PointInTime { offset: header.last_offset(), time: header.max_timestamp })
 }
 
 /// `on 2026-01-01 at 00:30:05 UTC`.

@@ -104,6 +104,7 @@ impl Image {
     /// Creates an empty image backed by `log`.
     pub fn empty(log: Arc<Log>) -> Self {
         Self {
+            quorum: Quorum::new(log.side_files()),
             log,
             provenance: Provenance::EMPTY,
             features: Features::default(),
@@ -115,7 +116,6 @@ impl Image {
             acls: RecordMap::default(),
             scram: RecordMap::default(),
             tokens: RecordMap::default(),
-            quorum: Quorum::default(),
             migration: None,
         }
     }

@@ -5,6 +5,7 @@
 
 use super::change::Change;
 use crate::ids::{Epoch, NodeId, Uuid};
+use crate::log::SideFiles;
 use crate::record::{LeaderChangeMessage, VotersRecord};
 use crate::source::RecordRef;
 use std::sync::Arc;
@@ -83,9 +84,17 @@ pub struct Quorum {
     /// Voters and endpoints in all sets.
     parts: usize,
     leaders: Vec<Arc<EpochLeader>>,
+    /// The static voters in the node's quorum-state.
+    in_quorum_state: Arc<[NodeId]>,
 }
 
 impl Quorum {
+    /// The quorum before any record is read.
+    pub(super) fn new(files: &SideFiles) -> Self {
+        let voters = files.quorum_state.iter().flat_map(|file| file.current_voters.iter().flatten());
+        Self { in_quorum_state: voters.copied().collect(), ..Self::default() }
+    }
+
     /// kraft.version: 1 when voters are in the log (dynamic quorum), 0 when they are in each node's configuration;
     /// `None` if no record sets it, which means 0.
     pub fn kraft_version(&self) -> Option<(i16, RecordRef)> {
@@ -97,12 +106,13 @@ impl Quorum {
         self.voters.last()
     }
 
-    /// The current voter ids. In a static quorum, they come from the last leader change.
+    /// The current voter ids. In a static quorum, they come from the last leader change, or from quorum-state if
+    /// the log no longer has one. Empty if unknown.
     pub fn voter_ids(&self) -> Vec<NodeId> {
         match (self.voters(), self.leaders.last()) {
             (Some(set), _) => set.voters.iter().map(|voter| voter.id).collect(),
             (None, Some(last)) => last.voters.clone(),
-            (None, None) => Vec::new(),
+            (None, None) => self.in_quorum_state.to_vec(),
         }
     }
 

@@ -1,6 +1,6 @@
 //! Parses the parts whose failure is simulated, and resolves them to nodes and directories.
 
-use crate::ids::{NodeId, Uuid};
+use crate::ids::Uuid;
 use crate::image::Image;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -208,17 +208,7 @@ fn voter_of(image: &Image, directory: Uuid) -> Option<i32> {
 
 /// The voters from the log. In a static quorum, those of the last leader change, or else of quorum-state.
 pub(super) fn voters(image: &Image) -> Vec<i32> {
-    let quorum = image.quorum();
-    let ids = |ids: &mut dyn Iterator<Item = NodeId>| ids.map(|id| id.0).collect();
-    match (quorum.voters(), quorum.leaders().last()) {
-        (Some(set), _) => ids(&mut set.voters.iter().map(|voter| voter.id)),
-        (None, Some(last)) => ids(&mut last.voters.iter().copied()),
-        (None, None) => {
-            let state = image.log().side_files().quorum_state.as_ref();
-            let known = state.and_then(|state| state.current_voters.clone());
-            ids(&mut known.into_iter().flatten())
-        }
-    }
+    image.quorum().voter_ids().iter().map(|id| id.0).collect()
 }
 
 /// Lists the existing parts of this kind, for the error message.

@@ -113,6 +113,9 @@ pub const NEXT: (Release, &[i16]) = (Release::new(4, 5), &[33, 34, 35]);
 /// The lowest level that 4.0 and later read: 3.3-IV3.
 pub const MINIMUM_4X: i16 = 7;
 
+/// From this level on, the log shows that a broker is in controlled shutdown: 3.3-IV3.
+pub const CONTROLLED_SHUTDOWN: i16 = 7;
+
 /// From this level on, brokers may migrate from ZooKeeper: 3.4-IV0.
 pub const MIGRATION: i16 = 8;
 

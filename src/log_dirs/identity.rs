@@ -26,15 +26,7 @@ pub struct Roles {
 
 impl Roles {
     pub fn of(image: &Image, node: i32) -> Self {
-        let quorum = image.quorum();
-        let voter = match quorum.voters() {
-            Some(set) => set.voters.iter().any(|v| v.id == NodeId(node)),
-            // In a static quorum, the last leader change lists the voters.
-            None => {
-                let last = quorum.leaders().last();
-                last.is_some_and(|last| last.voters.contains(&NodeId(node)))
-            }
-        };
+        let voter = image.quorum().voter_ids().contains(&NodeId(node));
         Self {
             broker: image.cluster().brokers().contains_key(&node),
             controller: image.cluster().controllers().contains_key(&node),

@@ -122,7 +122,9 @@ impl<'a> Cluster<'a> {
         }
         match self.first() {
             Some(first) => first,
-            None if matches!(diagnosis.situation, Situation::NeverStarted) && self.furthest.quorum.leader.is_some() => {
+            None if matches!(diagnosis.situation, Situation::NeverStarted | Situation::AwaitingLeader)
+                && self.furthest.quorum.leader.is_some() =>
+            {
                 "A leader was elected, but it has written nothing yet: there is no cluster state here.".to_owned()
             }
             None if is_calm && (self.copies.len() == 1 || diagnosis.caveat.is_some()) => diagnosis.headline(),
@@ -241,7 +243,7 @@ impl<'a> Cluster<'a> {
             });
         }
         match report.diagnosis.situation {
-            Situation::NeverStarted => {
+            Situation::NeverStarted | Situation::AwaitingLeader => {
                 let features = &report.features;
                 let level = features.metadata_version.as_ref().map(|level| level.level).or(features.of_format)?;
                 let level = level_name(level);
@@ -255,7 +257,7 @@ impl<'a> Cluster<'a> {
                     all => format!("The first leader writes metadata.version {level} and the voters {}.", listed(all)),
                 })
             }
-            Situation::Stopped { in_order: true, .. }
+            Situation::Stopped { how: crate::activity::Stop::Clean, .. }
                 if is_calm && partitions.offline == 0 && report.diagnosis.caveat.is_none() =>
             {
                 let whose = match partitions.partitions {
@@ -332,7 +334,7 @@ fn facts(path: &Path, copies: &[Copy<'_>], report: &Report, room: usize) -> Vec<
     let level = report.features.metadata_version.as_ref().map(|level| format!(", metadata.version {}", level.name));
     let is_empty = matches!(
         report.diagnosis.situation,
-        Situation::NeverStarted | Situation::LogGone | Situation::NoLeader { last: None }
+        Situation::NeverStarted | Situation::AwaitingLeader | Situation::LogGone | Situation::NoLeader { last: None }
     );
     let level = level.filter(|_| !is_empty);
     let cluster = Row::new("cluster", format!("{id}{}", level.unwrap_or_default()));

@@ -2,6 +2,7 @@
 
 use crate::cli::{arg, kraftlens};
 use crate::support::{project, samples, walk};
+use kraftlens::activity::Stop;
 use kraftlens::audit::{Audit, Effort, Parameters};
 use kraftlens::diagnosis::{Diagnosis, Situation};
 use kraftlens::ids::Offset;
@@ -289,7 +290,7 @@ fn configuration_files_fit_their_quorum() {
 #[test]
 fn how_the_cluster_was_when_its_log_ended() {
     let stopped = |case: &str| match look(case).1.situation {
-        Situation::Stopped { since, in_order: true, .. } => since.offset,
+        Situation::Stopped { since, how: Stop::Clean, .. } => since.offset,
         other => panic!("{case}: {other:?}"),
     };
     assert_eq!(stopped("RF-01-cluster-that-was-stopped/one-node-stopped"), Offset(99));
@@ -305,9 +306,8 @@ fn how_the_cluster_was_when_its_log_ended() {
     assert!(matches!(running, Situation::Running { brokers: 2, .. }), "{running:?}");
     let gone = look("RF-08-metadata-log-left-out/without-its-log").1.situation;
     assert_eq!(gone, Situation::LogGone);
-    for formatted in ["RF-08-metadata-log-left-out/just-formatted", "RF-19-fresh-node-with-an-empty-segment/fresh"] {
-        assert_eq!(look(formatted).1.situation, Situation::NeverStarted, "{formatted}");
-    }
+    assert_eq!(look("RF-08-metadata-log-left-out/just-formatted").1.situation, Situation::NeverStarted);
+    assert_eq!(look("RF-19-fresh-node-with-an-empty-segment/fresh").1.situation, Situation::AwaitingLeader);
 }
 
 /// Real clusters, each with what `history` tells of its last minutes: the offset at which the last broker left, and what
@@ -332,7 +332,9 @@ fn real_clusters_are_judged_by_how_they_were_before_their_stop() {
         for audit in [looked, kraftlens::audit::audit(&log, &Parameters::default())] {
             let Diagnosis { situation, problems, .. } = Diagnosis::of(&audit);
             match situation {
-                Situation::Stopped { since, in_order: true, .. } => assert_eq!(since.offset, Offset(last), "{sample}"),
+                Situation::Stopped { since, how: Stop::Clean, .. } => {
+                    assert_eq!(since.offset, Offset(last), "{sample}")
+                }
                 other => panic!("{sample}: {other:?}"),
             }
             let found: Vec<_> = problems.iter().map(|c| (c.problem.severity, c.problem.code.as_str())).collect();

@@ -1,4 +1,5 @@
 use super::gone_broker::is_gone;
+use crate::activity::stopped_majority;
 use crate::audit::commands::server;
 use crate::audit::{Check, Context, Placement, Rule, Standing, Violations};
 use crate::image::{Broker, Topic};
@@ -28,6 +29,8 @@ const SESSION: i64 = 9000;
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let brokers = context.image().cluster().brokers().values();
+    // Restarts are routine only as long as they leave a quorum.
+    let has_quorum = stopped_majority(context.image()).is_none();
     let mut expected = true;
     let mut down = Vec::new();
     for broker in brokers.clone().filter(|broker| broker.fenced) {
@@ -36,7 +39,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             continue;
         }
         let starting = is_starting(context, broker);
-        expected &= starting || is_restarting(context, broker);
+        expected &= starting || is_restarting(context, broker, has_quorum);
         down.push((broker, placed, state(context, broker, starting)));
     }
     for (broker, placed, (is, state)) in &down {
@@ -121,7 +124,7 @@ pub(in crate::audit) fn is_starting(context: &Context<'_>, broker: &Broker) -> b
 }
 
 /// Whether it was fenced a moment ago as part of a restart, of itself or of the whole cluster.
-fn is_restarting(context: &Context<'_>, broker: &Broker) -> bool {
+fn is_restarting(context: &Context<'_>, broker: &Broker, has_quorum: bool) -> bool {
     let cluster = context.image().cluster();
     // A combined node registers as a controller first, and as a broker when its old session has expired.
     let time = |record| context.log().origin(record).map_or(0, |origin| origin.time.0);
@@ -139,7 +142,7 @@ fn is_restarting(context: &Context<'_>, broker: &Broker) -> bool {
                 if epoch(other) > epoch(broker) { broker.registration } else { broker.fenced_by },
             )
         });
-    context.age(broker.fenced_by) < SEEN && (broker.in_controlled_shutdown || is_back || all_restarted)
+    context.age(broker.fenced_by) < SEEN && (broker.in_controlled_shutdown && has_quorum || is_back || all_restarted)
 }
 
 /// Describes the effect of the broker's absence on partitions.

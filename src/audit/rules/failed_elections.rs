@@ -9,7 +9,8 @@ pub(super) const RULE: Rule = Rule {
     title: "Controllers that repeatedly failed to elect a leader",
     says: ["controller repeatedly failed to elect a leader", "controllers repeatedly failed to elect a leader"],
     meaning: "Every election raises the epoch in quorum-state, and every leader writes a record to the log. Many \
-              epochs without such a record mean that this controller could not reach a majority for a long time.",
+              epochs without such a record mean that this controller could not reach a majority, or their leader, \
+              for a long time.",
     advice: "Start the other voters. If they are up, check their logs for connection errors: host names and ports of \
              controller.quorum.voters, certificates, or authentication. Controllers cannot log in to each other with \
              SCRAM when none of them leads, because the users are in the metadata log: use SASL/PLAIN or TLS client \
@@ -20,30 +21,29 @@ pub(super) const RULE: Rule = Rule {
 
 /// Some failed elections are normal while a voter waits for the others to start.
 const MANY: i32 = 50;
+/// A new quorum has no log to replay, so its voters start within seconds of each other.
+const MANY_AT_FIRST: i32 = 15;
 /// The last node to be stopped keeps trying for up to five minutes.
 const MANY_AFTER_A_STOP: i32 = 300;
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    let Some(file) = &context.log().side_files().quorum_state else {
-        return;
-    };
-    if context.parameters.given.earlier {
-        return;
-    }
+    let Some(file) = context.quorum_state() else { return };
     // The log may have lost its end.
     let epochs = context.log().side_files().leader_epochs.iter().flat_map(|file| &file.entries);
     let last = epochs.map(|(epoch, _)| epoch.0).fold(context.image().provenance().epoch.0.max(0), i32::max);
     let failed = file.leader_epoch.0.saturating_sub(last);
-    let many =
-        if Shutdown::of(context.log()).is_some_and(|stop| stop.is_in_order()) { MANY_AFTER_A_STOP } else { MANY };
+    let many = match last {
+        0 => MANY_AT_FIRST,
+        _ if Shutdown::of(context.log()).is_some_and(|stop| stop.is_in_order()) => MANY_AFTER_A_STOP,
+        _ => MANY,
+    };
     if file.leader_id.0 >= 0 || failed < many {
         return;
     }
-    let since = match last {
-        0 => "no controller has ever led".to_owned(),
-        _ => format!("no leader since epoch {last}"),
-    };
-    hits.headline(format!("{since}: {failed} elections failed"));
+    hits.headline(match last {
+        0 => format!("this node was started, but has seen no leader in {failed} epochs"),
+        _ => format!("this node has received nothing since epoch {last}, though {failed} more epochs have passed"),
+    });
     let what = format!("epoch {} without a leader, and the log ends in epoch {last}", file.leader_epoch);
     hits.add(&Id::SideFile(SideFile::QuorumState), None, what);
     let own = context.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);

@@ -9,8 +9,8 @@ pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "flapping-node", severity: Severity::Warning },
     title: "Brokers and controllers that keep re-registering",
     says: ["node keeps re-registering", "nodes keep re-registering"],
-    meaning: "Each registration is a process start, and invalidates the epoch of the previous process. If processes \
-              alternate, several of them share one node.id. Reported after five registrations at most ten minutes \
+    meaning: "Each process registers under a new incarnation id, which invalidates the epoch of the previous one. If processes \
+              alternate, several of them share one node.id. Reported after five restarts at most ten minutes \
               apart, or when an earlier process comes back.",
     advice: "Check the node's server log to see why it stops. If it registers from several hosts, stop all but one, \
              and give the others their own node.id.",
@@ -53,7 +53,7 @@ fn words(node: &Registrations, flapping: &Flapping) -> String {
         many => format!("{many} times"),
     };
     let mut words = format!(
-        "registered again {times} within {}, offsets {} to {}",
+        "restarted {times} within {}, offsets {} to {}",
         Span(took),
         flapping.first.offset,
         flapping.last.offset

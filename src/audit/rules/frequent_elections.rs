@@ -1,3 +1,4 @@
+use super::{failed_starts, unfollowed_leader};
 use crate::activity::{Election, Role};
 use crate::audit::{Check, Context, Rule, Violations};
 use crate::model::Id;
@@ -47,7 +48,10 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         let beside = [after.checked_sub(1), Some(after)].into_iter().flatten();
         !beside.filter_map(|at| starts.get(at)).any(|start| start.abs_diff(election.time.0) <= START)
     };
-    let elections: Vec<&Election> = growth.elections.iter().filter(alone).collect();
+    let reported = [unfollowed_leader::elections(context), failed_starts::starts(context)];
+    let is_new =
+        |election: &&Election| reported.iter().filter_map(|run| run.first()).all(|from| election.offset < from.offset);
+    let elections: Vec<&Election> = growth.elections.iter().take_while(is_new).filter(alone).collect();
     let near = |a: &&Election, b: &&Election| b.time.0.saturating_sub(a.time.0) <= TOGETHER;
     for run in elections.chunk_by(near).filter(|run| run.len() >= MANY) {
         let (Some(first), Some(last)) = (run.first(), run.last()) else {

@@ -36,23 +36,29 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     };
     let snapshots = context.growth().snapshots.iter();
     let since = snapshots.map(|s| s.end).max().unwrap_or(Offset(0));
-    let after =
-        log.batches().filter(|batch| !batch.in_checkpoint() && batch.counts() && batch.header().base_offset >= since);
+    let after = log.batches().filter(|batch| {
+        let base = batch.header().base_offset;
+        !batch.in_checkpoint() && batch.counts() && base >= since && log.reaches(base)
+    });
     let (mut bytes, mut batches) = (0u64, 0u64);
-    // Find the longest uninterrupted period: a restart resets the snapshot interval.
-    let (mut passed, mut from, mut last) = (0i64, None, None);
-    let mut pauses: BTreeSet<Offset> = context.growth().silences.iter().map(|silence| silence.after).collect();
-    let own = context.growth().registrations.iter().filter(|node| context.own.is_none_or(|(id, _)| id.0 == node.id));
-    pauses.extend(own.flat_map(|node| &node.all).map(|restart| restart.offset));
+    // Find the longest time that one process ran. A restart resets the snapshot interval, and a pause stops it.
+    let growth = context.growth();
+    let pauses: BTreeSet<Offset> = growth.silences.iter().map(|silence| silence.after).collect();
+    let own = growth.registrations.iter().filter(|node| context.own.is_none_or(|(id, _)| id.0 == node.id));
+    let restarts: BTreeSet<Offset> = own.flat_map(|node| &node.all).map(|restart| restart.offset).collect();
+    let (mut passed, mut ran, mut before) = (0i64, 0i64, None);
     for batch in after {
-        let header = batch.header();
+        let header = *batch.header();
         bytes = bytes.saturating_add(header.length.into());
         batches = batches.saturating_add(1);
-        if last.replace(header.last_offset()).is_some_and(|last| pauses.contains(&last)) {
-            from = None;
+        let Some(before) = before.replace(header) else { continue };
+        let is_pause = pauses.contains(&before.last_offset());
+        if restarts.contains(&before.last_offset()) || is_pause && header.epoch > before.epoch {
+            ran = 0;
+        } else if !is_pause {
+            ran = ran.saturating_add(header.max_timestamp.0.saturating_sub(before.max_timestamp.0));
         }
-        let from = *from.get_or_insert(header.max_timestamp);
-        passed = passed.max(header.max_timestamp.0.saturating_sub(from.0));
+        passed = passed.max(ran);
     }
     if batches == 0 {
         return;

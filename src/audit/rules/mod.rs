@@ -22,6 +22,7 @@ mod early_decommission;
 mod elr_min_isr;
 mod elr_without_feature;
 mod failed_elections;
+mod failed_starts;
 mod falling_epoch;
 mod fast_growth;
 mod flapping_node;
@@ -35,6 +36,7 @@ mod ineffective_cordon;
 mod ip_quota_by_name;
 mod leader_without_vote;
 mod lost_directory;
+mod lost_majority;
 mod migration_dual_write;
 mod migration_left_broker;
 mod migration_never_began;
@@ -80,6 +82,7 @@ mod unavailable_partition;
 mod unclean_election;
 mod under_min_isr;
 mod under_replicated_partition;
+mod unfollowed_leader;
 mod unknown_controller_tag;
 mod unknown_scram_mechanism;
 mod unmatched_acl_host;
@@ -107,7 +110,10 @@ use super::Rule;
 pub const RULES: &[&Rule] = &[
     &server_properties::RULE,
     &old_metadata_version::RULE,
+    &lost_majority::RULE,
+    &unfollowed_leader::RULE,
     &failed_elections::RULE,
+    &failed_starts::RULE,
     &nobody_registered::RULE,
     &foreign_log_directory::RULE,
     &replaced_voter_directory::RULE,
@@ -197,6 +203,9 @@ pub const RULES: &[&Rule] = &[
     &confluent_server::RULE,
     &aborted_transaction::RULE,
 ];
+
+/// Rules that find a quorum without an active controller.
+pub(super) const OF_NO_LEADER: &[&Rule] = &[&lost_majority::RULE, &unfollowed_leader::RULE, &failed_elections::RULE];
 
 /// Rules about a single log directory. The flag limits a rule to the directory with the metadata log.
 pub(super) const OF_LOG_DIRS: &[(&Rule, bool)] = &[

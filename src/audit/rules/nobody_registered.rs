@@ -1,3 +1,4 @@
+use super::failed_starts;
 use crate::audit::{Check, Context, Rule, Violations};
 use crate::kafka::levels;
 use crate::model::Id;
@@ -32,7 +33,9 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     if !cluster.brokers().is_empty() || !cluster.controllers().is_empty() || growth.written() < LONG {
         return;
     }
-    if let Some(leader) = context.image().quorum().leaders().last() {
+    if let Some(leader) =
+        context.image().quorum().leaders().last().filter(|_| failed_starts::starts(context).is_empty())
+    {
         let took = Span(growth.written());
         hits.headline(format!("no controller and no broker has registered in {took}"));
         let what = format!("leads as node {}, for {took}", leader.leader);

@@ -30,6 +30,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         wrong_node(context, file),
         addresses(context, file),
         login(context, file),
+        authorizer(context, file),
     ];
     for Fault { what, fix } in all.into_iter().flatten() {
         hits.headline(what.clone());
@@ -141,21 +142,58 @@ fn addresses(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
 /// SCRAM users are in the metadata log, which a controller reads only once there is a leader.
 fn login(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
     let mechanism = file.get("sasl.mechanism.controller.protocol").filter(|value| value.trim().starts_with("SCRAM"))?;
-    let listener = list(file, "controller.listener.names").and_then(|names| names.first().copied());
-    let protocols = list(file, "listener.security.protocol.map").unwrap_or_default();
-    let mut protocols = protocols.iter().filter_map(|entry| entry.split_once(':'));
-    if protocols.any(|(name, protocol)| Some(name) == listener && !protocol.contains("SASL")) {
-        return None;
-    }
-    let last = context.image().quorum().voter_ids().len();
-    let listed = file.static_voters().map_or(0, |voters| voters.len());
-    (last.max(listed) > 1).then(|| Fault {
+    let has_sasl = controller_listener(file).and_then(|(_, protocol)| protocol).is_none_or(|p| p.contains("SASL"));
+    (has_sasl && has_other_voters(context, file)).then(|| Fault {
         what: format!(
             "controllers log in to each other with {mechanism}, which fails when none of them leads, because the users \
              are in the metadata log"
         ),
         fix: "use SASL/PLAIN or TLS client certificates between controllers".to_owned(),
     })
+}
+
+/// ACLs are in the metadata log, too. Until it is loaded, only super users may ask for a vote.
+// Kafka: StandardAuthorizerData.authorize throws AuthorizerNotReadyException.
+fn authorizer(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
+    file.get("authorizer.class.name").filter(|class| class.trim().ends_with(".StandardAuthorizer"))?;
+    let is_custom = |key: &str| key.ends_with("principal.builder.class");
+    if !list(file, "process.roles")?.contains(&"controller")
+        || !has_other_voters(context, file)
+        || file.keys().any(is_custom)
+    {
+        return None;
+    }
+    let (listener, protocol) = controller_listener(file)?;
+    let user = match protocol.unwrap_or("PLAINTEXT") {
+        "PLAINTEXT" => "ANONYMOUS",
+        "SASL_PLAINTEXT" | "SASL_SSL" if file.get("sasl.mechanism.controller.protocol")?.trim() == "PLAIN" => {
+            let jaas = file.get(&format!("listener.name.{}.plain.sasl.jaas.config", listener.to_lowercase()))?;
+            jaas.split_whitespace().find_map(|option| option.strip_prefix("username=\""))?.split_once('"')?.0
+        }
+        // The principal is in a certificate or a token.
+        _ => return None,
+    };
+    let principal = format!("User:{user}");
+    let mut super_users = file.get("super.users").unwrap_or_default().split(';');
+    (!super_users.any(|user| user.trim() == principal)).then(|| Fault {
+        what: format!(
+            "{principal} is not in super.users, so the controllers refuse each other's votes: ACLs are loaded only \
+             once there is a leader"
+        ),
+        fix: format!("add {principal} to super.users on every controller; an ACL cannot help, and do not format"),
+    })
+}
+
+/// The listener on which controllers reach each other, and its protocol if the file maps it.
+fn controller_listener(file: &ServerProperties) -> Option<(&str, Option<&str>)> {
+    let listener = *list(file, "controller.listener.names")?.first()?;
+    let protocols = list(file, "listener.security.protocol.map").unwrap_or_default();
+    let mut protocols = protocols.into_iter().filter_map(|entry| entry.split_once(':'));
+    Some((listener, protocols.find(|(name, _)| name.eq_ignore_ascii_case(listener)).map(|(_, protocol)| protocol)))
+}
+
+fn has_other_voters(context: &Context<'_>, file: &ServerProperties) -> bool {
+    context.image().quorum().voter_ids().len() > 1 || file.static_voters().is_ok_and(|voters| voters.len() > 1)
 }
 
 /// The entries of a comma-separated setting.

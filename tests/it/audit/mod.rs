@@ -7,17 +7,21 @@ mod commands;
 mod configs;
 mod effective;
 mod marks;
+mod outages;
 mod partitions;
 mod security;
 mod stops;
 
 use crate::large;
 use crate::made::{cluster, write};
+use crate::support::project;
 use kraftlens::audit::{Audit, Parameters, RULES, audit};
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::log::writer::{BatchWriter, segment_name};
 use kraftlens::log::{Log, Options};
+use kraftlens::problem::{Problem, Severity};
 use kraftlens::record::RecordBuilder;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// What a rule is to find, and what it is to leave alone. Records are appended to those of
@@ -86,6 +90,43 @@ fn audited(records: &[(i64, RecordBuilder)], parameters: &Parameters) -> Audit {
     audit(&log, parameters)
 }
 
+/// The directory of a case, by its number and the path below it: `KF-11/all-crashed`.
+fn case(name: &str) -> PathBuf {
+    let (number, below) = name.split_once('/').unwrap();
+    let mut cases = std::fs::read_dir(project().join("tests/cases")).unwrap().map(Result::unwrap);
+    cases.find(|case| case.file_name().to_string_lossy().starts_with(number)).unwrap().path().join(below)
+}
+
+fn open(path: &Path) -> Arc<Log> {
+    Arc::new(Log::open(path, &Options::default()).unwrap())
+}
+
+fn audit_case(name: &str) -> Audit {
+    audit(&open(&case(name)), &Parameters::default())
+}
+
+/// The errors and warnings, worst first.
+fn alarms(audit: &Audit) -> Vec<(Severity, &'static str)> {
+    let all = audit.problems().into_iter().filter(|problem| problem.severity > Severity::Info);
+    all.map(|problem| (problem.severity, problem.code.as_str())).collect()
+}
+
+/// Checks the errors and warnings of cases.
+fn assert_alarms(cases: &[(&str, &[(Severity, &str)])]) {
+    let found = cases.iter().map(|(name, expected)| (name, alarms(&audit_case(name)), expected));
+    let wrong: Vec<_> = found.filter(|(_, found, expected)| found != *expected).collect();
+    assert!(wrong.is_empty(), "case, found, expected: {wrong:#?}");
+}
+
+fn problem<'a>(audit: &'a Audit, code: &str) -> &'a Problem {
+    audit.problems().into_iter().find(|problem| problem.code.as_str() == code).unwrap_or_else(|| panic!("no {code}"))
+}
+
+/// All fixes of a problem as one text.
+fn fixes(problem: &Problem) -> String {
+    problem.fixes.iter().map(|fix| format!("{}\n", fix.action)).collect()
+}
+
 /// What a rule says of the cluster with more records, one a second.
 fn told(rule: &str, more: &[RecordBuilder]) -> Vec<Evidence> {
     let records: Vec<_> = (0..).zip(cluster().into_iter().chain(more.iter().cloned())).collect();
@@ -129,6 +170,9 @@ const APART: &[&str] = &[
     "old-metadata-version",
     "server-properties",
     "failed-elections",
+    "failed-starts",
+    "lost-majority",
+    "unfollowed-leader",
     "nobody-registered",
     "foreign-log-directory",
     "replaced-log",

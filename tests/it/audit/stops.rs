@@ -3,6 +3,7 @@
 use super::audited;
 use crate::made::{T, broker, feature, partition, topic, voters};
 use crate::support::has_facts;
+use kraftlens::activity::Stop;
 use kraftlens::audit::{Audit, Parameters};
 use kraftlens::diagnosis::{Diagnosis, Situation};
 use kraftlens::ids::{NodeId, Timestamp, Uuid};
@@ -67,7 +68,7 @@ type Told = (Option<(i64, bool)>, Vec<(Severity, &'static str)>);
 fn told(events: &[(i64, RecordBuilder)]) -> Told {
     let diagnosis = Diagnosis::of(&after(events));
     let stopped = match diagnosis.situation {
-        Situation::Stopped { since, in_order, .. } => Some(((since.time.0 - 1_700_000_000_000) / 1000, in_order)),
+        Situation::Stopped { since, how, .. } => Some(((since.time.0 - 1_700_000_000_000) / 1000, how == Stop::Clean)),
         _ => None,
     };
     let problems = diagnosis.problems.iter().map(|cause| (cause.problem.severity, cause.problem.code.as_str()));
@@ -104,10 +105,9 @@ fn a_crash_while_others_serve_is_no_part_of_the_stop() {
         let all = [&crash[..], &others_stop(900 + gap)].concat();
         assert_eq!(told(&all), (Some((903 + gap, true)), vec![(Error, "broker-down")]), "{gap}");
     }
-    // All are killed at once.
+    // All are killed at once: an outage from its first second.
     let killed = [&crash[..], &[(901, fenced(2)), (903, leads(0, -1, &[1])), (903, fenced(1))]].concat();
-    assert_eq!(told(&killed), (Some((903, false)), vec![]));
-    // The same, and the controllers go on without them: an outage.
+    assert_eq!(told(&killed), (None, vec![(Error, "broker-down")]));
     let outage = [&killed[..], &[(1500, feature("group.version", 1))]].concat();
     assert_eq!(told(&outage), (None, vec![(Error, "broker-down")]));
 }
@@ -184,7 +184,7 @@ fn a_broker_gets_two_minutes_to_catch_up() {
 
 #[test]
 fn restarts_that_are_over_are_no_problem() {
-    let restarts: Vec<_> = (1..7).map(|n| (n * 30, up(2))).collect();
+    let restarts: Vec<_> = (1..7).map(|n| (i64::from(n) * 30, up(2).set("IncarnationId", Uuid([n; 16])))).collect();
     let until = |second| told(&[&restarts[..], &[(second, feature("group.version", 1))]].concat()).1;
     assert_eq!(until(200), [(Warning, "flapping-node")]);
     assert_eq!(until(4000), []);
