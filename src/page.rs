@@ -6,7 +6,7 @@ mod change;
 mod problem;
 mod wrap;
 
-pub use change::{WHO, action_words, field_rows, mark};
+pub use change::{WHO, action_words, event_summary, event_tone, field_rows, mark};
 pub use problem::{about, consequences, steps, test_for};
 pub use wrap::wrapped;
 

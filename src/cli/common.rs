@@ -234,7 +234,7 @@ impl Common {
         let log = Log::open(path, &options)?;
         self.check_reached(&log)?;
         let closed = closed_words(log.closed());
-        for words in log.trust_words().into_iter().chain(closed) {
+        for words in log.trust_words().into_iter().chain(log.deleted_files_note()).chain(closed) {
             self.note(words);
         }
         Ok(Arc::new(log))

@@ -3,7 +3,7 @@
 use super::outcome::{Failure, usage};
 use crate::diff::{Selection, Term};
 use crate::image::Image;
-use crate::model::{TopicNames, near};
+use crate::model::{Query, TopicNames, near};
 use crate::record::MetadataRecord;
 use clap::Args;
 
@@ -31,9 +31,14 @@ impl SelectionArgs {
 
     /// Fails if `--only` names an object, without a wildcard, that none of the images has.
     pub(crate) fn check(&self, images: &[&Image]) -> Result<(), Failure> {
+        self.check_or(images, |_| false)
+    }
+
+    /// Like `check`, but also accepts the objects for which `existed` is true.
+    pub(crate) fn check_or(&self, images: &[&Image], existed: impl Fn(&Query) -> bool) -> Result<(), Failure> {
         for text in self.only.iter().flat_map(|value| split(value)) {
             let Ok(Term::Objects(query)) = text.parse() else { continue };
-            if !query.is_exact() || images.iter().any(|image| query.find(image).next().is_some()) {
+            if !query.is_exact() || images.iter().any(|image| query.find(image).next().is_some()) || existed(&query) {
                 continue;
             }
             let similar = images.iter().find_map(|image| {

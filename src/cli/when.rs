@@ -3,19 +3,18 @@
 use super::common::Common;
 use super::outcome::{Failure, usage};
 use super::progress::Passes;
+use crate::history::{ClusterEvent, ClusterHistory, HistoryOptions, Onset};
 use crate::ids::Offset;
-use crate::log::Moment;
-use crate::overview;
+use crate::log::{Base, Moment};
 use crate::text::{TypedTime, Utc};
 use std::path::Path;
-use std::sync::atomic::Ordering;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum When {
     At(Moment),
     /// Counted from the last record.
     Relative(TypedTime),
-    /// The last offset without a problem.
+    /// The last offset before the problems at the end of the log began.
     LastHealthy,
     /// The last record.
     End,
@@ -55,13 +54,23 @@ impl When {
                 Ok(Moment::Offset(log.end().map_or(Offset(-1), |end| end.plus(-1))))
             }
             Self::LastHealthy => {
-                let log = common.as_of(None).open(path)?;
-                let found = overview::last_healthy(&log, &Passes::new("looking for last-healthy", &common.stop));
-                if common.stop.load(Ordering::Relaxed) {
-                    // The prompt treats this like output that Ctrl-C cut short.
-                    return Err(Failure::Write(std::io::Error::other("stopped")));
-                }
-                found.map(Moment::Offset).ok_or_else(|| usage("something was wrong at every offset of this log"))
+                let log = common.as_of(None).open_from(path, Base::History)?;
+                let progress = Passes::new("looking for last-healthy", &common.stop);
+                // The prompt treats this error like output that Ctrl-C cut short.
+                let history = ClusterHistory::read(&log, &HistoryOptions::default(), &progress)
+                    .ok_or_else(|| Failure::Write(std::io::Error::other("stopped")))?;
+                let reason = match history.onset() {
+                    Onset::NoProblem => "the end of the log, where all brokers are up and in sync".to_owned(),
+                    Onset::In(first) => {
+                        let cause = history.cause(first).map_or_else(|| first.title(), ClusterEvent::headline);
+                        format!("just before {}: {cause}", Utc(first.start.time))
+                    }
+                    Onset::Earlier(first) => format!("this was so from the start: {}", first.title()),
+                };
+                let offset = history.last_healthy(&log);
+                let offset = offset.ok_or_else(|| usage(format!("the log has no healthy state; {reason}")))?;
+                common.note(format!("last-healthy is offset {offset}, {reason}"));
+                Ok(Moment::Offset(offset))
             }
         }
     }
@@ -74,7 +83,7 @@ fn a_canceled_search_has_no_answer() {
     let path = Path::new("tests/cases/RF-01-cluster-that-was-stopped/one-broker-down");
     let common = <super::Cli as clap::Parser>::parse_from(["kraftlens", "info"]).common;
     assert!(When::LastHealthy.moment(path, &common).is_ok());
-    common.stop.store(true, Ordering::Relaxed);
+    common.stop.store(true, std::sync::atomic::Ordering::Relaxed);
     assert!(!Passes::new("", &common.stop).go_on(0));
     assert!(matches!(When::LastHealthy.moment(path, &common), Err(Failure::Write(_))));
 }

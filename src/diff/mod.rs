@@ -12,7 +12,7 @@ pub mod restore;
 mod risk;
 mod select;
 
-pub use news::{Digest, News, sentence, standing};
+pub use news::{Digest, News, sentence};
 pub use other_cluster::are_of_two_clusters;
 pub use risk::{Danger, Risk, RiskCode, Risks};
 pub use select::{Selection, Term};

@@ -495,7 +495,7 @@ fn told(difference: &Difference, before: &Image, after: &Image, reveal: bool) ->
 }
 
 /// A broker's status in words.
-pub fn standing(broker: &Broker) -> &'static str {
+fn standing(broker: &Broker) -> &'static str {
     match (broker.fenced, broker.in_controlled_shutdown) {
         (false, false) => "up",
         (false, true) => "shutting down",

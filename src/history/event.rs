@@ -2,7 +2,8 @@
 
 use crate::ids::{NodeId, Offset, Timestamp};
 use crate::log::Origin;
-use crate::model::{About, FieldChange};
+use crate::model::{About, FieldChange, ObjectKey};
+use crate::record::Text;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EventKind {
@@ -38,7 +39,7 @@ impl EventKind {
     /// The JSON name and the display text. The text is empty if the note is enough.
     fn words(self) -> (&'static str, &'static str) {
         match self {
-            Self::Held => ("held", "was there"),
+            Self::Held => ("held", "in the snapshot"),
             Self::Created => ("created", "created"),
             Self::Changed => ("changed", "changed"),
             Self::Removed => ("removed", "removed"),
@@ -89,6 +90,11 @@ pub struct Event<'a> {
 }
 
 impl Event<'_> {
+    /// The object that it is about, if its record names one.
+    pub fn key(&self) -> Option<ObjectKey> {
+        Some(ObjectKey::new(self.about.id.as_ref()?, self.about.topic.map(Text::to_str).as_deref()))
+    }
+
     /// Creates an event about the log itself.
     pub fn of_log(kind: EventKind, offset: Offset, note: String) -> Self {
         Self {

@@ -1,23 +1,33 @@
-//! The history of selected objects, built in one pass over the log, and a summary history of the whole cluster.
+//! What happened, from one pass over the log: to the cluster ([`ClusterHistory`], events and intervals), or to selected
+//! objects record by record ([`History`]).
 //!
 //! A history starts where replay can start: at offset 0, or at a snapshot, which does not record when its objects were
-//! set. Open the log with [`Base::Earliest`](crate::log::Base) for the longest history. Records that had no effect,
+//! set. Open the log with [`Base::History`](crate::log::Base) for the longest history. Records that had no effect,
 //! later snapshots and missing offsets are also events.
 
-#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
+#![deny(clippy::indexing_slicing)]
 
+mod cluster;
+mod cluster_event;
+mod describe;
 mod event;
+mod fold;
 mod notes;
-mod story;
+mod recorder;
 
+pub use cluster::{BrokerState, ClusterHistory, HistoryOptions, Interval, IntervalKind, Onset, last_healthy};
+pub use cluster_event::{
+    BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, DecommissionForm, Lasted, ObjectUpdate,
+    PartitionEffects, Point, ReleaseChange,
+};
 pub use event::{Event, EventKind};
-pub use story::{Happening, Story, together};
+pub use recorder::Recorder;
 
 use crate::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::image::{
     Change, DecodedRecord, Image, METADATA_VERSION, Observer, Pass, Progress, Records, State, Transaction,
 };
-use crate::log::{Batch, FileKind, Log, Moment};
+use crate::log::{Batch, Log, Moment};
 use crate::model::{About, FieldChange, Id, Object, ObjectChange, Part, Query, TopicNames, changes, compare};
 use crate::problem::Problem;
 use crate::record::{self, Frame, MetadataRecord};
@@ -49,6 +59,12 @@ impl Bounds {
         };
         self.from.is_none_or(after) && self.to.is_none_or(before)
     }
+
+    /// Whether anything between two points is within the bounds.
+    fn overlap(self, start: Point, end: Point) -> bool {
+        Self { from: None, ..self }.hold(start.offset, Some(start.time))
+            && Self { to: None, ..self }.hold(end.offset, Some(end.time))
+    }
 }
 
 /// Observes a pass over a log and sends the events of the selected objects to a sink.
@@ -63,7 +79,6 @@ pub struct History<'a, S> {
     sink: S,
     is_alone: bool,
     met: u64,
-    told: u64,
 }
 
 impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
@@ -79,7 +94,6 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
             sink,
             is_alone: false,
             met: 0,
-            told: 0,
         }
     }
 
@@ -117,11 +131,6 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
     /// The number of object events, including those out of bounds.
     pub fn met(&self) -> u64 {
         self.met
-    }
-
-    /// The number of object events sent to the sink.
-    pub fn told(&self) -> u64 {
-        self.told
     }
 
     /// The topics seen.
@@ -185,7 +194,6 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
         if !self.bounds.hold(offset, time) {
             return;
         }
-        self.told = self.told.saturating_add(1);
         let leader = origin.as_ref().filter(|o| !o.in_checkpoint).and_then(|o| self.leaders.get(&o.epoch).copied());
         let record = schema_name(self.log, at);
         (self.sink)(&Event { kind, about, record, origin, leader, fields, note, offset, time });
@@ -240,21 +248,12 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
         }
         let held = self.log.batch_of(at).is_some_and(|batch| batch.in_checkpoint());
         let (kind, note) = match (change.before, change.after) {
-            _ if held => (EventKind::Held, Some(self.held_note())),
+            _ if held => (EventKind::Held, None),
             (None, after) => (EventKind::Created, level_note(&change.id, after)),
             (Some(_), Some(after)) => (EventKind::Changed, level_note(&change.id, Some(after))),
             (Some(_), None) => (EventKind::Removed, None),
         };
         self.tell(kind, at, about, fields, note);
-    }
-
-    fn held_note(&self) -> String {
-        match self.log.checkpoint().map(|file| file.kind()) {
-            Some(FileKind::Checkpoint { end, epoch }) => {
-                format!("set before offset {end}: snapshot {end}-{epoch} has it")
-            }
-            _ => "set before the snapshot was taken".to_owned(),
-        }
     }
 }
 

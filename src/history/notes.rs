@@ -3,6 +3,7 @@
 use super::event::{Event, EventKind};
 use crate::ids::Offset;
 use crate::log::{FileKind, IgnoredFile, Log};
+use crate::problem::Code;
 
 /// Returns events for the snapshots among the ignored `files` and for offsets missing after `after`, sorted by offset.
 pub(super) fn notes<'a>(log: &Log, files: &[IgnoredFile], after: Offset) -> Vec<Event<'a>> {
@@ -15,14 +16,22 @@ pub(super) fn notes<'a>(log: &Log, files: &[IgnoredFile], after: Offset) -> Vec<
             _ => None,
         }
     };
-    let missing = log.problems().kept().iter().filter_map(|problem| {
-        let (first, last) = problem.lost.as_ref()?.offsets?;
-        let reached = log.until().is_none_or(|until| first <= until);
-        let text = format!("offsets {first} to {last} are missing: what changed there is unknown [{}]", problem.code);
-        let event = Event::of_log(EventKind::Missing, first, text);
-        (reached && last >= log.apply_from() && first > after).then_some(event)
+    let missing = missing_offsets(log).filter(|(first, ..)| *first > after).map(|(first, last, code)| {
+        let text = format!("offsets {first} to {last} are missing: what changed there is unknown [{code}]");
+        Event::of_log(EventKind::Missing, first, text)
     });
     let mut notes: Vec<_> = files.iter().filter_map(snapshot).chain(missing).collect();
     notes.sort_by_key(|note| note.offset);
     notes
+}
+
+/// The inclusive ranges of offsets that should be replayed but cannot, in order, each with the code of its problem.
+pub(super) fn missing_offsets(log: &Log) -> impl Iterator<Item = (Offset, Offset, Code)> {
+    let lost = log.problems().kept().iter().filter_map(|problem| {
+        let (first, last) = problem.lost.as_ref()?.offsets?;
+        (log.reaches(first) && last >= log.apply_from()).then_some((first, last, problem.code))
+    });
+    let mut lost: Vec<_> = lost.collect();
+    lost.sort_by_key(|(first, ..)| *first);
+    lost.into_iter()
 }

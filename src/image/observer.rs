@@ -1,6 +1,7 @@
 //! The events of a pass over a log, which history, growth and follow mode all consume.
 
 use super::change::Change;
+use super::partition::Partition;
 use super::replay::Transaction;
 use crate::ids::Uuid;
 use crate::log::Batch;
@@ -33,6 +34,11 @@ pub trait Observer {
     /// A record took effect.
     fn change(&mut self, at: RecordRef, change: &Change) {
         let _ = (at, change);
+    }
+
+    /// A topic got its first partitions at once. With `Hears::All` they come as changes instead.
+    fn new_partitions(&mut self, topic: Uuid, partitions: &[Partition]) {
+        let _ = (topic, partitions);
     }
 
     /// A record caused a conflict. If `applied` is set, it took effect anyway.

@@ -215,10 +215,10 @@ impl Replay {
         reader: &mut Reader<'_, impl Observer>,
     ) -> Vec<Partition> {
         self.catch_up(reader);
-        match self.open.is_none() && self.aborted_in_batch.is_none() {
-            true => self.image.topics.fill(topic, partitions, sums),
-            false => partitions,
+        if self.open.is_some() || self.aborted_in_batch.is_some() {
+            return partitions;
         }
+        self.image.topics.fill(topic, partitions, sums, |filled| reader.observer.new_partitions(topic, filled))
     }
 
     /// Processes one decoded and validated partition, from the log or from a snapshot (which has no transactions).

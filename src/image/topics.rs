@@ -326,11 +326,18 @@ impl Topics {
 
     /// Sets all partitions (in ascending id order) of an empty topic and adds their counts. Returns the partitions if
     /// the topic is missing, shared or not empty.
-    pub(super) fn fill(&mut self, id: Uuid, partitions: Vec<Partition>, sums: PartitionSums) -> Vec<Partition> {
+    pub(super) fn fill(
+        &mut self,
+        id: Uuid,
+        partitions: Vec<Partition>,
+        sums: PartitionSums,
+        filled: impl FnOnce(&[Partition]),
+    ) -> Vec<Partition> {
         let topic = self.slot(id).and_then(|slot| self.topics.get_mut(slot)).and_then(Arc::get_mut);
         let Some(topic) = topic.filter(|topic| topic.partitions.is_empty()) else {
             return partitions;
         };
+        filled(&partitions);
         topic.partitions = partitions;
         self.sums.add_all(sums);
         Vec::new()

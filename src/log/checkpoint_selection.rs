@@ -43,7 +43,7 @@ pub(super) fn choose(
     let mut damaged = Vec::new();
     let has_data = segments.iter().any(Opened::has_data);
     let last = options.at.and_then(|at| at.last_offset(segments, &reader.source));
-    let earliest = options.base == Base::Earliest && has_data;
+    let earliest = matches!(options.base, Base::Earliest | Base::History) && has_data;
     let order = match start.filter(|_| earliest) {
         Some(start) => earliest_first(newest_first, start),
         None => newest_first.iter().collect(),
@@ -208,7 +208,7 @@ fn earliest_first(newest_first: &[(Epoch, Offset, PathBuf)], start: Offset) -> V
 }
 
 /// Whether the entire snapshot can be applied.
-fn is_whole(file: &Opened) -> bool {
+pub(super) fn is_whole(file: &Opened) -> bool {
     let readable = |entry: &Entry| entry.is_trusted() && !entry.is(Entry::ABSENT);
     file.scan.tail == Tail::None && file.scan.entries.iter().all(readable)
 }
@@ -263,7 +263,7 @@ fn around_damage(
 }
 
 /// Whether the log is contiguous from `from` to the end of snapshot `to`, and has the snapshot's epoch there.
-fn leads(segments: &[Opened], from: Offset, to: &Opened) -> bool {
+pub(super) fn leads(segments: &[Opened], from: Offset, to: &Opened) -> bool {
     let FileKind::Checkpoint { end, epoch } = to.kind else {
         return false;
     };

@@ -13,7 +13,7 @@ use super::side_files::SideFiles;
 use super::table::Entry;
 use super::truncation_evidence::Traces;
 use super::trust::{self, KafkaCut, Trust};
-use super::{FileKind, IgnoredFile, Log, LogFile, Moment, Options, Owner, follow};
+use super::{FileKind, IgnoredFile, Log, LogFile, Moment, Options, Owner, deleted, follow};
 use crate::error::{Error, ErrorKind, Place, Result};
 use crate::ids::{Epoch, Offset, Position};
 use crate::problem::{Code, Fix, Lost, Problem, Problems, Severity};
@@ -140,7 +140,7 @@ pub(super) struct Reader<'a> {
     pub(super) source: Arc<Source>,
     limits: Limits,
     pub(super) problems: Problems,
-    passed_over: Vec<IgnoredFile>,
+    pub(super) passed_over: Vec<IgnoredFile>,
     /// Explains how damage affected the choice of snapshot.
     base_words: Option<String>,
     /// Other evidence of a log in the directory.
@@ -166,7 +166,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads and classifies one file.
-    fn read(&mut self, path: &Path) -> Result<(Content, Opened)> {
+    pub(super) fn read(&mut self, path: &Path) -> Result<(Content, Opened)> {
         let path: Arc<Path> = path.into();
         let opening = self.options.opening;
         self.limits.packed(self.storage.is_packed(&path));
@@ -504,12 +504,12 @@ fn error_words(error: &Error) -> String {
 }
 
 fn read_folder(path: &Path, folder: &Path, storage: &Files, options: &Options) -> Result<Log> {
-    let listing = Listing::take(storage, folder)?;
+    let mut listing = Listing::take(storage, folder)?;
     let had_files = listing.is_state();
     let mut reader = Reader::new(storage, options);
-    reader.passed_over = listing.passed_over;
-    reader.traces = listing.traces;
-    reader.problems = listing.problems;
+    reader.passed_over = std::mem::take(&mut listing.passed_over);
+    reader.traces = std::mem::take(&mut listing.traces);
+    reader.problems = std::mem::take(&mut listing.problems);
     if let Some(renamed) = misnamed::renamed(storage, folder) {
         reader.problems.push(renamed);
     }
@@ -529,6 +529,7 @@ fn read_folder(path: &Path, folder: &Path, storage: &Files, options: &Options) -
     }
     reader.grows = false;
     let cut = trust::mark_segments(&mut segments, none, options.trust);
+    deleted::add_older_files(&mut reader, &mut listing, &mut segments);
     let choice = choose(&mut reader, &listing.checkpoints, &segments)?;
     let checkpoint = choice.checkpoint;
     reader.base_words = choice.words;

@@ -13,6 +13,7 @@ mod checkpoint_probe;
 mod checkpoint_selection;
 mod codec;
 mod continuity;
+mod deleted;
 mod directory;
 mod expand;
 mod file;
@@ -113,6 +114,9 @@ pub enum Base {
     /// Replays as much of the log as possible: no snapshot if the log starts at offset 0, otherwise the oldest complete
     /// one that covers its start. Gives the same state unless records are missing, plus its history.
     Earliest,
+    /// Like `Earliest`, but also reads the `*.deleted` files that lead up to the log. [`Options::at`] does that with any
+    /// base, for a moment that needs them. A log that is followed, or read with another [`Trust`], never has them.
+    History,
     /// The newest complete one that ends at this offset or earlier, so that the log from there on is applied.
     Before(Offset),
 }

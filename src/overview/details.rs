@@ -90,7 +90,7 @@ fn files(report: &Report) -> Vec<Row> {
     let older = report.ignored.iter().filter(|file| file.path.ends_with(".deleted")).count();
     if older > 0 {
         let files = counted(older, "file that Kafka deletes soon has", "files that Kafka deletes soon have");
-        let words = format!("{files} older records: in a copy of the directory, remove .deleted from the names");
+        let words = format!("{files} older records, which `history` and --at can read");
         rows.push(Row::new("older", words));
     }
     rows.extend(some("ignored", &report.ignored, |file| format!("{}: {}", name(&file.path), file.why)));

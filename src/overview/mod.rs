@@ -8,7 +8,6 @@ mod comparison;
 mod copies;
 mod details;
 mod growth;
-mod healthy;
 mod incomplete;
 mod page;
 mod quorum;
@@ -22,7 +21,6 @@ pub(crate) use comparison::{
 pub(crate) use copies::{Copy, Kin, complete, part, sort};
 pub(crate) use details::details;
 pub(crate) use growth::{FlappingReport, GrowthReport};
-pub(crate) use healthy::last_healthy;
 pub(crate) use incomplete::Incomplete;
 pub(crate) use page::{Extras, page};
 pub(crate) use quorum::{QuorumReport, controllers};

@@ -56,6 +56,38 @@ pub fn field_rows<'a>(id: Option<&Id>, fields: impl IntoIterator<Item = &'a Fiel
         .collect()
 }
 
+/// The color of an event in the history of an object.
+pub fn event_tone(event: &Event<'_>) -> Option<Tone> {
+    let is_offline = event.fields.iter().any(|field| field.name == "leader" && field.after == Some(Value::Null));
+    match event.kind {
+        EventKind::Removed | EventKind::Refused | EventKind::Untrusted | EventKind::Unread => Some(Tone::Bad),
+        EventKind::Missing | EventKind::Cut => Some(Tone::Bad),
+        EventKind::Aborted | EventKind::Pending | EventKind::AppliedWithWarning => Some(Tone::Notice),
+        _ => is_offline.then_some(Tone::Bad),
+    }
+}
+
+/// An event in the history of an object on one line, unescaped: `partition orders-0 changed: leader 3 -> 2`.
+pub fn event_summary(event: &Event<'_>, reveal: bool) -> String {
+    const MAX_FIELDS: usize = 4;
+    if !event.kind.is_of_object() {
+        return event.note.clone().unwrap_or_default();
+    }
+    // Epochs and ids are shown only if nothing else changed, and flags only if they changed or are set.
+    let has_stable = event.fields.iter().any(|field| !field.volatile);
+    let is_unset = |field: &FieldChange| [&field.before, &field.after].into_iter().flatten().eq([&Value::Bool(false)]);
+    let fields = event.fields.iter().filter(|f| f.volatile != has_stable && f.name != "name" && !is_unset(f));
+    let rows = field_rows(event.about.id.as_ref(), fields, reveal);
+    let phrase =
+        |row: &Row| if row.label == "value" { row.words.clone() } else { format!("{} {}", row.label, row.words) };
+    let mut parts: Vec<String> = rows.iter().take(MAX_FIELDS).map(phrase).collect();
+    parts.extend(rows.len().checked_sub(MAX_FIELDS + 1).map(|more| format!("{} more", more + 1)));
+    parts.extend((event.fields.is_empty() && event.kind == EventKind::Changed).then(|| "same value as before".into()));
+    parts.extend(event.note.clone());
+    let separator = if parts.is_empty() { "" } else { ": " };
+    format!("{} {}{separator}{}", event.about.words(), event.kind.readable(), parts.join("; "))
+}
+
 impl Page {
     /// Adds one event in the history of an object, optionally with the position of its record.
     pub fn event(&mut self, event: &Event<'_>, reveal: bool, with_record: bool) {
@@ -63,12 +95,11 @@ impl Page {
         if !event.kind.is_of_object() {
             return self.line(format!("-- {} (offset {})", note.unwrap_or_default(), event.offset), Tone::Quiet);
         }
-        let tone = match event.kind {
-            EventKind::Removed | EventKind::Refused | EventKind::Untrusted | EventKind::Unread => Tone::Bad,
-            EventKind::Aborted | EventKind::Pending | EventKind::AppliedWithWarning => Tone::Notice,
-            _ => Tone::Heading,
-        };
-        let time = event.time.filter(|time| time.0 >= 0).map_or_else(String::new, |time| format!("{}  ", Clock(time)));
+        let tone = event_tone(event).unwrap_or(Tone::Heading);
+        // A snapshot does not say when its objects were set.
+        let before = if event.kind == EventKind::Held { "before " } else { "" };
+        let time = event.time.filter(|time| time.0 >= 0);
+        let time = time.map_or_else(String::new, |time| format!("{before}{}  ", Clock(time)));
         self.line(format!("{time}{} {} (offset {})", event.about.words(), event.kind.readable(), event.offset), tone);
         let mut rows = field_rows(event.about.id.as_ref(), &event.fields, reveal);
         if rows.is_empty() && event.kind == EventKind::Changed {

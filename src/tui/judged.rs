@@ -3,9 +3,10 @@
 use super::work::Watch;
 use crate::audit::{Audit, Effort, Parameters, rule};
 use crate::diagnosis::{Cause, Diagnosis, Situation, look};
+use crate::history::last_healthy;
 use crate::image::State;
 use crate::log::Log;
-use crate::overview::{Copy, Extras, Incomplete, Kin, Report, last_healthy, page};
+use crate::overview::{Copy, Extras, Incomplete, Kin, Report, page};
 use crate::page::{Line, Page, Row, Tone, about, test_for};
 use crate::problem::Severity;
 use crate::text::counted;

@@ -4,11 +4,10 @@ use super::changes::{ChangedObject, steps};
 use super::work::{Task, Watch, Work, answer};
 use super::world::Loaded;
 use crate::error::{Error, ErrorKind};
-use crate::history::schema_name;
+use crate::history::{last_healthy, schema_name};
 use crate::ids::{NodeId, Offset, Timestamp};
 use crate::image::{Followed, Progress, State, Stop, Stride, Timeline};
 use crate::log::{Diverged, Moment, Record};
-use crate::overview::last_healthy;
 use crate::text::{Clock, Thousands, counted, escape, parse_when};
 use std::sync::{Arc, Mutex};
 

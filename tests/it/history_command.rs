@@ -113,14 +113,15 @@ fn what_a_checkpoint_holds_was_set_before() {
     let folder = samples().join("marked-controllers/marked-live-voter");
     let events = events_of(&folder, &["/image/cluster/controllers/3003"]);
     assert!(told(&events)[0].starts_with("4999 held controller:3003 decommissioned=>true "));
-    assert!(has_facts(events[0]["note"].as_str().unwrap(), &["before", "5000"]));
+    assert_eq!(events[0]["time"], Value::Null);
     assert_eq!(events[0]["originLeader"], Value::Null);
 }
 
 /// The log begins at 4635 and the oldest snapshot ends at 6489: what lies between is told as well.
 #[test]
 fn records_older_than_the_base_are_told_of() {
-    let folder = samples().join("kafka-4.3.1-dynamic/controller-3001");
+    let copy = crate::cluster_history::copy_of_retained_log(|name| !name.ends_with(".deleted"));
+    let folder = copy.path().to_owned();
     let ran = kraftlens(["records", arg(&folder), "--type", "partition", "--format", "jsonl"]);
     let old = ran
         .out
@@ -206,37 +207,6 @@ fn secrets_are_masked_and_their_change_is_seen() {
     let path = arg(folder.path());
     let ran = kraftlens(["history", path, "broker:1"]);
     assert!(ran.out.contains("[redacted] (changed)"), "{}", ran.out);
-}
-
-/// Offsets and objects as kafka-dump-log prints them for this segment.
-#[test]
-fn the_story_of_the_cluster_has_its_events() {
-    let ran = kraftlens(["history", arg(&dynamic()), "--format", "jsonl", "--from", "101"]);
-    assert_eq!((ran.status, ran.err.as_str()), (0, ""));
-    let events = ran.out.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
-    let wanted = ["topic-created", "topic-deleted", "voter", "controller", "broker"];
-    let events = events.filter(|event| wanted.contains(&event["event"].as_str().unwrap()));
-    let told: Vec<_> =
-        events.map(|event| format!("{} {}", event["offset"], event["object"].as_str().unwrap())).collect();
-    assert_eq!(
-        told,
-        [
-            "104 topic:doomed",
-            "109 topic:__transaction_state",
-            "140 topic:doomed",
-            "142 topic:weird_name-1.2",
-            "145 topic:pinned",
-            "159 broker:3",
-            "177 broker:3",
-            "186 voter:3003",
-            "195 controller:3003",
-            "197 broker:1",
-            "213 broker:2",
-            "231 broker:1",
-            "232 broker:2",
-        ]
-    );
-    insta::assert_snapshot!("story", kraftlens(["history", arg(&dynamic())]).out);
 }
 
 /// A state that lacks records says so before anything else.

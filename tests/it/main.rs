@@ -12,6 +12,7 @@ mod browser;
 mod cases;
 #[cfg(feature = "cli")]
 mod cli;
+mod cluster_history;
 mod codegen;
 mod compare;
 #[allow(dead_code, reason = "the other test binary uses the rest")]

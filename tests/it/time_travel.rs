@@ -103,7 +103,8 @@ fn what_is_in_reach_can_be_asked() {
     let whole = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     assert_eq!(runs(&whole), [(0, 235)]);
     // The log begins at 4635, and the oldest snapshot that is left ends at 6489.
-    let later = samples().join("kafka-4.3.1-dynamic/controller-3001/__cluster_metadata-0");
+    let live_files = crate::cluster_history::copy_of_retained_log(|name| !name.ends_with(".deleted"));
+    let later = live_files.path().to_owned();
     assert_eq!(runs(&later), [(6488, 9016)]);
     let ask = |path: &Path, at| open(path, Some(Moment::Offset(Offset(at))));
     // Before that only a part of the state can be told, and it is said so.

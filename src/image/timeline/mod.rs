@@ -8,7 +8,7 @@ pub use steps::Stride;
 use super::{Change, State};
 use crate::error::{Error, ErrorKind, Place, Result};
 use crate::ids::{Offset, Timestamp};
-use crate::log::{self, Diverged, Follower, Log, Moment, Options, Reach};
+use crate::log::{self, Base, Diverged, Follower, Log, Moment, Options, Reach};
 use crate::source::RecordRef;
 use crate::text::Rfc3339;
 use std::path::{Path, PathBuf};
@@ -152,9 +152,18 @@ impl Timeline {
     /// The offset ranges for which a state is available.
     pub fn reach(&self) -> &[Reach] {
         self.reach.get_or_init(|| {
-            let log = self.log();
-            log.map_or_else(Vec::new, |log| log.reach())
+            let mut reach = self.log().map_or_else(Vec::new, |log| log.reach());
+            let older = self.with_deleted_files().and_then(|log| log.reach().first().copied());
+            if let Some((first, older)) = reach.first_mut().zip(older).filter(|(first, old)| old.last >= first.first) {
+                (first.first, first.first_time) = (first.first, first.first_time).min((older.first, older.first_time));
+            }
+            reach
         })
+    }
+
+    /// The log with its `*.deleted` files, if it has any.
+    fn with_deleted_files(&self) -> Option<Log> {
+        self.log().filter(|log| log.has_unread_deleted_files())?.again(None, Base::History).ok()
     }
 
     /// The last moment.
@@ -174,6 +183,7 @@ impl Timeline {
             Moment::Offset(offset) => offset.min(last),
             Moment::Time(time) => {
                 let in_log = self.log().and_then(|log| log.offset_at(moment));
+                let in_log = in_log.or_else(|| self.with_deleted_files()?.offset_at(moment));
                 // A snapshot may cover a time whose log records have been deleted.
                 let snapshot = reach.iter().rev();
                 let mut snapshot = snapshot

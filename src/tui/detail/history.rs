@@ -36,10 +36,10 @@ impl Changes {
     /// Begins to read the history of an object.
     pub(super) fn of(query: Query, world: &World) -> Self {
         let (state, secrets) = (world.state.clone(), world.secrets);
-        let options = Options { base: Base::Earliest, at: None, follow: false, ..world.options.clone() };
+        let options = Options { base: Base::History, at: None, follow: false, ..world.options.clone() };
         let work = move |watch: &Watch| {
             let here = state.image().log();
-            let log = match here.is_earliest() {
+            let log = match here.is_earliest() && !here.has_unread_deleted_files() {
                 true => Arc::new(here.up_to(None)),
                 false => Log::open(here.path(), &options).map_or_else(|_| here.clone(), Arc::new),
             };

@@ -209,7 +209,7 @@ fn the_last_healthy_state_is_found() {
     assert_eq!(answer["before"]["offset"], 5);
     let ran = kraftlens(["history", arg(folder.path()), "--from", "last-healthy", "--format", "jsonl"]);
     let first: serde_json::Value = serde_json::from_str(ran.out.lines().next().unwrap()).unwrap();
-    assert_eq!((&first["event"], &first["object"]), (&"broker".into(), &"broker:2".into()));
+    assert_eq!((&first["event"], &first["object"]), (&"broker-down".into(), &"broker:2".into()));
 }
 
 /// BR-27: brokers 1002 and 1003 are fenced at 12 and 13, which is no error.
@@ -222,6 +222,4 @@ fn a_healthy_state_has_no_warning_either() {
     let ran = of("tests/cases/BR-27-brokers-that-are-gone");
     let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{e}: {}", ran.err));
     assert_eq!(answer["before"]["offset"], 11);
-    // Broker 3 was down before these files begin.
-    assert_eq!(of("sample-snapshots/kafka-4.3.1-dynamic/controller-3001").status, 2);
 }

@@ -35,6 +35,11 @@ fn the_script_examples_show_real_output() {
     check("docs/scripts.md", ("samples/", "sample-snapshots/"), 19);
 }
 
+#[test]
+fn the_history_example_shows_real_output() {
+    check("docs/history.md", ("demo/", "sample-snapshots/demo/"), 1);
+}
+
 /// Runs every example of a page, which abbreviates the path `full` as `short`. KRAFTLENS_REWRITE=1 updates the output.
 fn check(name: &str, (short, full): (&str, &str), least: usize) {
     let path = project().join(name);
@@ -51,9 +56,9 @@ fn check(name: &str, (short, full): (&str, &str), least: usize) {
         let command = lines.next().unwrap();
         let args = words(&command.strip_prefix("$ kraftlens ").unwrap().replace(short, full));
         let ran = kraftlens(&args);
-        assert_eq!(ran.err, "", "{command}");
         assert!(!ran.out.is_empty(), "{command} finds nothing");
-        let out = ran.out.replace(full, short);
+        // Notes on stderr come first on a terminal too.
+        let out = (ran.err + &ran.out).replace(full, short);
         made.push_str(&format!("{command}\n{out}"));
         // A no is an answer, and the page shows its status.
         if ran.status != 0 {

@@ -1,0 +1,221 @@
+//! The history of a whole cluster: its events, and the intervals between them.
+
+use super::{Bounds, ClusterEvent, Lasted, Point, Recorder};
+use crate::diff::Selection;
+use crate::ids::{Epoch, NodeId, Offset};
+use crate::image::{Pass, Progress};
+use crate::log::{Base, Log};
+use crate::problem::Severity;
+use crate::text::named;
+use std::sync::Arc;
+
+/// What happened to a cluster, as far as its log shows. Nothing in a snapshot is an event, since its time is unknown.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ClusterHistory {
+    /// In log order. Restarts and bursts of similar events are folded.
+    pub events: Vec<ClusterEvent>,
+    /// Ordered by their start.
+    pub intervals: Vec<Interval>,
+    /// How many partitions are offline from each point on.
+    pub offline: Vec<(Point, u64)>,
+    /// The first and the last record that was replayed. `None` for a snapshot without a log.
+    pub range: Option<(Point, Point)>,
+}
+
+/// What to include in a [`ClusterHistory`].
+#[derive(Clone, Debug, Default)]
+pub struct HistoryOptions {
+    pub bounds: Bounds,
+    /// If it selects partitions, only these are counted, and the broker events that affected them are included.
+    pub selection: Selection,
+    /// Whether secrets are shown.
+    pub reveal: bool,
+}
+
+/// A stretch of the log during which something was the case.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Interval {
+    pub kind: IntervalKind,
+    /// The first record of the event that caused it.
+    pub start: Point,
+    /// The first record of the event that ended it, or the last record of the log.
+    pub end: Point,
+    /// Whether it was already the case where the log begins.
+    pub began_earlier: bool,
+    /// Whether it is still the case where the log ends.
+    pub ongoing: bool,
+}
+
+/// What was the case during an interval.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum IntervalKind {
+    /// A controller led the metadata log. Its id is unknown if it was elected before the log begins.
+    Leader { id: Option<NodeId>, epoch: Epoch },
+    /// No leader wrote a record, although an idle one writes two a second (KIP-835).
+    NoLeader,
+    /// A broker's intervals follow each other without a gap for as long as it is registered.
+    Broker { id: i32, state: BrokerState },
+    /// Partitions that went offline for one cause, until the last of them has a leader. These may overlap.
+    Offline {
+        partitions: u64,
+        /// The first few: `orders-3`.
+        names: Vec<String>,
+    },
+    /// Partitions had replicas out of sync; `peak` of them at most.
+    OutOfSync { peak: u64 },
+    /// Records are missing, or there was no leader for long. Other intervals that span this time assume no change.
+    Unknown,
+}
+
+named! {
+    /// What a broker is doing.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum BrokerState {
+        Up = "up",
+        ShuttingDown = "shutting down",
+        /// Fenced after a controlled shutdown.
+        Stopped = "shut down",
+        /// Fenced without a controlled shutdown.
+        Down = "down",
+        /// Registered, and not unfenced yet.
+        Starting = "starting",
+    }
+}
+
+impl Interval {
+    pub fn lasted(&self) -> Lasted {
+        Lasted { ms: self.end.since(self.start), ongoing: self.ongoing }
+    }
+
+    /// The name of its kind in JSON and CSV.
+    pub fn name(&self) -> &'static str {
+        match self.kind {
+            IntervalKind::Leader { .. } => "leader",
+            IntervalKind::NoLeader => "no-leader",
+            IntervalKind::Broker { state, .. } => match state {
+                BrokerState::Up => "broker-up",
+                BrokerState::ShuttingDown => "broker-shutting-down",
+                BrokerState::Stopped => "broker-stopped",
+                BrokerState::Down => "broker-down",
+                BrokerState::Starting => "broker-starting",
+            },
+            IntervalKind::Offline { .. } => "offline",
+            IntervalKind::OutOfSync { .. } => "out-of-sync",
+            IntervalKind::Unknown => "unknown",
+        }
+    }
+
+    /// An error for offline partitions, a warning for other failures, `None` for routine.
+    pub fn severity(&self) -> Option<Severity> {
+        match self.kind {
+            IntervalKind::Offline { .. } => Some(Severity::Error),
+            IntervalKind::Broker { state: BrokerState::Down, .. }
+            | IntervalKind::NoLeader
+            | IntervalKind::OutOfSync { .. }
+            | IntervalKind::Unknown => Some(Severity::Warning),
+            IntervalKind::Leader { .. } | IntervalKind::Broker { .. } => None,
+        }
+    }
+
+    /// Whether it is about partitions that are offline or out of sync.
+    pub fn is_of_partitions(&self) -> bool {
+        matches!(self.kind, IntervalKind::Offline { .. } | IntervalKind::OutOfSync { .. })
+    }
+
+    /// Whether a broker was not up, or a partition was offline.
+    fn is_outage(&self) -> bool {
+        match self.kind {
+            IntervalKind::Broker { state, .. } => state != BrokerState::Up,
+            IntervalKind::Offline { .. } => true,
+            _ => false,
+        }
+    }
+
+    fn is_out_of_sync(&self) -> bool {
+        matches!(self.kind, IntervalKind::OutOfSync { .. })
+    }
+}
+
+/// The answer to "when did the problems at the end of the log begin".
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Onset<'a> {
+    /// No broker is down, and no partition is offline or out of sync.
+    NoProblem,
+    /// They began with this interval.
+    In(&'a Interval),
+    /// They began before the log does, like this one, or the cluster never ran.
+    Earlier(&'a Interval),
+}
+
+impl ClusterHistory {
+    /// Replays `log`. Open it with [`Base::History`] for the longest history. Returns `None` if canceled.
+    pub fn read(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
+        let mut pass = Pass::new(log, Recorder::new(log, options.clone()));
+        pass.read_with_progress(0..log.batch_count(), progress).then(|| pass.finish_with().1.finish())
+    }
+
+    /// The events with all folds opened, in log order.
+    pub fn all_events(&self) -> Vec<&ClusterEvent> {
+        let (mut all, mut folded) = (Vec::new(), Vec::from_iter(self.events.iter().rev()));
+        while let Some(event) = folded.pop() {
+            if event.is_fold() {
+                folded.extend(event.children.iter().rev());
+            } else {
+                all.push(event);
+            }
+        }
+        all.sort_by_key(|event| event.start.offset);
+        all
+    }
+
+    /// The event with which an interval began, if the history has it.
+    pub fn cause(&self, interval: &Interval) -> Option<&ClusterEvent> {
+        fn containing(events: &[ClusterEvent], offset: Offset) -> Option<&ClusterEvent> {
+            let begun = events.get(..events.partition_point(|event| event.start.offset <= offset))?;
+            let mut spanning = begun.iter().rev().filter(|event| offset <= event.end.offset);
+            spanning.find_map(|event| if event.is_fold() { containing(&event.children, offset) } else { Some(event) })
+        }
+        let has_cause = !interval.began_earlier && interval.kind != IntervalKind::NoLeader;
+        containing(&self.events, interval.start.offset).filter(|_| has_cause)
+    }
+
+    /// Finds the beginning of the problems that last until the end of the log: brokers that are not up and offline
+    /// partitions, or else replicas out of sync. A problem that overlaps one of these belongs to the same incident. One
+    /// that is older than the log is a standing problem, and is ignored if there are others.
+    pub fn onset(&self) -> Onset<'_> {
+        let begun_in_log = || self.intervals.iter().filter(|interval| !interval.began_earlier);
+        for is_problem in [Interval::is_outage, Interval::is_out_of_sync] {
+            let Some(mut first) = begun_in_log().find(|interval| interval.ongoing && is_problem(interval)) else {
+                continue;
+            };
+            for earlier in begun_in_log().rev().filter(|interval| is_problem(interval)) {
+                if earlier.start.offset <= first.start.offset && first.start.offset <= earlier.end.offset {
+                    first = earlier;
+                }
+            }
+            let was_up = |other: &Interval| {
+                matches!(other.kind, IntervalKind::Broker { state: BrokerState::Up, .. })
+                    && (other.began_earlier || other.start.offset < first.start.offset)
+            };
+            return if self.intervals.iter().any(was_up) { Onset::In(first) } else { Onset::Earlier(first) };
+        }
+        let standing = self.intervals.iter().find(|one| one.ongoing && (one.is_outage() || one.is_out_of_sync()));
+        standing.map_or(Onset::NoProblem, Onset::Earlier)
+    }
+
+    /// The last offset before the [`onset`](Self::onset) of the problems, or the end of `log` if there are none.
+    pub fn last_healthy(&self, log: &Log) -> Option<Offset> {
+        match self.onset() {
+            Onset::NoProblem => log.until().or(log.end().map(|end| end.plus(-1))),
+            Onset::In(first) => Some(first.start.offset.plus(-1)),
+            Onset::Earlier(_) => None,
+        }
+    }
+}
+
+/// Reads the longest history of the directory of `log` and returns [`ClusterHistory::last_healthy`]. Also `None` if it
+/// is canceled, or the files can no longer be read.
+pub fn last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
+    let log = Arc::new(log.again(log.until(), Base::History).ok()?);
+    ClusterHistory::read(&log, &HistoryOptions::default(), progress)?.last_healthy(&log)
+}

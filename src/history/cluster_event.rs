@@ -1,0 +1,333 @@
+//! The events in the history of a cluster.
+
+use crate::diff::Action;
+use crate::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
+use crate::model::{Id, ObjectKey, Value};
+use crate::problem::Severity;
+use crate::text::named;
+use std::sync::Arc;
+
+/// A record's place in the log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Point {
+    pub offset: Offset,
+    /// The clock of the leader that wrote it. A new leader's clock may be behind, so only offsets are ordered.
+    pub time: Timestamp,
+}
+
+impl Point {
+    /// Milliseconds from `earlier` to this point, never negative.
+    pub fn since(self, earlier: Self) -> i64 {
+        self.time.0.saturating_sub(earlier.time.0).max(0)
+    }
+}
+
+/// How long something lasted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Lasted {
+    /// Whether it had not ended when the log ends, so that `ms` is a lower bound.
+    pub ongoing: bool,
+    pub ms: i64,
+}
+
+/// Something that happened to a cluster, with its effects on partitions.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ClusterEvent {
+    pub kind: ClusterEventKind,
+    /// Its first record. The state before the event is at the preceding offset.
+    pub start: Point,
+    /// Its last record.
+    pub end: Point,
+    pub effects: PartitionEffects,
+    /// How long the broker stayed down, the leader led, or the restart took. `None` for events without a duration.
+    pub lasted: Option<Lasted>,
+    /// What it unfolds to, in log order: the steps of a restart, the members of a group, the configs of a topic.
+    pub children: Vec<Self>,
+}
+
+/// What kind of event it is.
+#[derive(Clone, Debug, PartialEq)]
+pub enum ClusterEventKind {
+    /// A controller became the leader of the metadata log (`LeaderChangeMessage`).
+    Election {
+        leader: NodeId,
+        epoch: Epoch,
+        previous: Option<NodeId>,
+        /// Milliseconds since the previous leader's last record, if the log was silent for that long.
+        silence_ms: Option<i64>,
+    },
+    Broker {
+        id: i32,
+        change: BrokerChange,
+        release: Option<ReleaseChange>,
+    },
+    Controller {
+        id: i32,
+        change: ControllerChange,
+        release: Option<ReleaseChange>,
+    },
+    /// A broker registered with other static configs than before (KIP-1326). Each key is a child.
+    StaticConfigs {
+        broker: i32,
+    },
+    /// The children are its initial configs.
+    TopicCreated {
+        id: Uuid,
+        name: Arc<str>,
+        partitions: u64,
+    },
+    /// The children are the configs that were deleted with it.
+    TopicDeleted {
+        id: Uuid,
+        name: Arc<str>,
+        partitions: u64,
+    },
+    PartitionsAdded {
+        id: Uuid,
+        name: Arc<str>,
+        partitions: u64,
+    },
+    /// Partitions changed, and no broker event explains it: an election on request, a reassignment, a slow follower.
+    Partitions,
+    /// Any other object changed: a config, feature, ACL, quota, credential or token.
+    Object(Box<ObjectUpdate>),
+    /// These offsets, both inclusive, are not in the files or are damaged.
+    Missing {
+        first: Offset,
+        last: Offset,
+    },
+    /// A controlled shutdown, a registration and the broker's return.
+    Restart {
+        broker: i32,
+    },
+    /// Restarts of several brokers, and the leader elections that restore the balance.
+    RollingRestart,
+    /// Similar events, folded to save lines.
+    Group,
+}
+
+named! {
+    /// A step in the life of a broker.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum BrokerChange {
+        /// It registered under an id that had no registration.
+        Registered = "broker-registered",
+        /// A new process registered after the previous one was fenced.
+        Started = "broker-started",
+        /// A new process registered while the previous one still counted as up.
+        StartedUncleanly = "broker-started-uncleanly",
+        /// It was unfenced for the first time.
+        Up = "broker-up",
+        UpAgain = "broker-up-again",
+        /// It began a controlled shutdown.
+        ShuttingDown = "broker-shutting-down",
+        /// It was fenced at the end of a controlled shutdown.
+        Stopped = "broker-stopped",
+        /// It was fenced without a controlled shutdown.
+        Down = "broker-down",
+        /// It reported a failed log directory (KIP-858).
+        DirectoryFailed = "broker-directory-failed",
+        Unregistered = "broker-unregistered",
+        /// The record names an id that had no registration.
+        UnregisteredUnknown = "broker-unregistered-unknown",
+    }
+}
+
+/// A step in the life of a controller.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ControllerChange {
+    /// It registered under an id that had no registration.
+    Registered,
+    /// A new process registered.
+    Restarted,
+    VoterAdded,
+    VoterRemoved,
+    Decommissioned(DecommissionForm),
+    /// It registered normally after it had been decommissioned.
+    Returned,
+    Unregistered,
+    /// The record names an id that had no registration.
+    UnregisteredUnknown,
+}
+
+/// How patched Kafka recorded that a controller is decommissioned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DecommissionForm {
+    /// The registration as it was, with the entry `__decommissioned_controller`.
+    Entry,
+    /// Permissive feature ranges, without the entry.
+    OpenRanges,
+    Both,
+}
+
+/// The Kafka releases of a node before and after it restarted, inferred from the levels that it supports.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReleaseChange {
+    pub before: String,
+    pub after: String,
+}
+
+/// A change to an object that has no event kind of its own.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ObjectUpdate {
+    pub id: Id,
+    pub action: Action,
+    /// What happened, unescaped.
+    pub description: String,
+    /// The value of a config or quota, or the level of a feature. `None` if the object did not exist or has no value.
+    pub before: Option<Value>,
+    pub after: Option<Value>,
+}
+
+/// What an event did to partitions. Each number counts partitions.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PartitionEffects {
+    /// Got another leader.
+    pub moved: u64,
+    /// Lost their leader.
+    pub offline: u64,
+    /// Got a leader after they had been offline.
+    pub online: u64,
+    /// Got a leader that was not in sync.
+    pub unclean: u64,
+    /// Lost an in-sync replica. Only counted when no broker event explains it.
+    pub out_of_sync: u64,
+    /// Began a reassignment.
+    pub reassigning: u64,
+    /// Completed or canceled a reassignment.
+    pub reassigned: u64,
+    /// The first few of those that went offline: `orders-3`.
+    pub offline_names: Vec<String>,
+    /// How long it took until none of those that went offline was offline any more.
+    pub offline_for: Option<Lasted>,
+}
+
+/// How many names an event or an interval keeps.
+pub(super) const MAX_NAMES: usize = 3;
+
+impl PartitionEffects {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    fn add(&mut self, other: &Self) {
+        self.moved += other.moved;
+        self.offline += other.offline;
+        self.online += other.online;
+        self.unclean += other.unclean;
+        self.out_of_sync += other.out_of_sync;
+        self.reassigning += other.reassigning;
+        self.reassigned += other.reassigned;
+        self.offline_for = self.offline_for.max(other.offline_for);
+        for name in &other.offline_names {
+            if self.offline_names.len() < MAX_NAMES && !self.offline_names.contains(name) {
+                self.offline_names.push(name.clone());
+            }
+        }
+    }
+}
+
+impl ClusterEvent {
+    pub(super) fn new(kind: ClusterEventKind, at: Point) -> Self {
+        Self { kind, start: at, end: at, effects: PartitionEffects::default(), lasted: None, children: Vec::new() }
+    }
+
+    /// Adds a child, with its records and its effects.
+    pub(super) fn adopt(&mut self, child: Self) {
+        self.cover(child.start, child.end);
+        self.effects.add(&child.effects);
+        self.children.push(child);
+    }
+
+    /// Extends the event to these records.
+    pub(super) fn cover(&mut self, first: Point, last: Point) {
+        (self.start, self.end) = (self.start.min(first), self.end.max(last));
+    }
+
+    /// Whether it only folds other events, and has no record of its own.
+    pub fn is_fold(&self) -> bool {
+        use ClusterEventKind as K;
+        matches!(self.kind, K::Restart { .. } | K::RollingRestart | K::Group)
+    }
+
+    /// The name of its kind in JSON and CSV, such as `broker-down` or `config-changed`.
+    pub fn name(&self) -> String {
+        use ClusterEventKind as K;
+        let name = match &self.kind {
+            K::Election { .. } => "election",
+            K::Broker { change, .. } => change.name(),
+            K::Controller { change, .. } => match change {
+                ControllerChange::Registered => "controller-registered",
+                ControllerChange::Restarted => "controller-restarted",
+                ControllerChange::VoterAdded => "voter-added",
+                ControllerChange::VoterRemoved => "voter-removed",
+                ControllerChange::Decommissioned(_) => "controller-decommissioned",
+                ControllerChange::Returned => "controller-returned",
+                ControllerChange::Unregistered => "controller-unregistered",
+                ControllerChange::UnregisteredUnknown => "controller-unregistered-unknown",
+            },
+            K::StaticConfigs { .. } => "broker-reconfigured",
+            K::TopicCreated { .. } => "topic-created",
+            K::TopicDeleted { .. } => "topic-deleted",
+            K::PartitionsAdded { .. } => "partitions-added",
+            K::Partitions => "partitions-changed",
+            K::Object(update) => return format!("{}-{}", update.id.kind(), update.action),
+            K::Missing { .. } => "missing",
+            K::Restart { .. } => "restart",
+            K::RollingRestart => "rolling-restart",
+            K::Group => "group",
+        };
+        name.to_owned()
+    }
+
+    /// The object that it is about. `None` if it is about several objects, or none.
+    pub fn key(&self) -> Option<ObjectKey> {
+        use ClusterEventKind as K;
+        use ControllerChange::{VoterAdded, VoterRemoved};
+        let id = match &self.kind {
+            K::Election { leader, .. } => Id::Controller(leader.0),
+            K::Broker { id, .. } | K::StaticConfigs { broker: id } | K::Restart { broker: id } => Id::Broker(*id),
+            K::Controller { id, change: VoterAdded | VoterRemoved, .. } => Id::Voter(*id),
+            K::Controller { id, .. } => Id::Controller(*id),
+            K::TopicCreated { id, name, .. }
+            | K::TopicDeleted { id, name, .. }
+            | K::PartitionsAdded { id, name, .. } => {
+                return Some(ObjectKey::new(&Id::Topic(*id), Some(name)));
+            }
+            K::Object(update) => update.id.clone(),
+            K::Partitions | K::Missing { .. } | K::RollingRestart | K::Group => return None,
+        };
+        Some(ObjectKey::new(&id, None))
+    }
+
+    /// That object in the notation of [`Query`](crate::model::Query), unescaped: `broker:2`.
+    pub fn object(&self) -> Option<String> {
+        self.key().map(|key| key.object)
+    }
+
+    /// The change, if this is a [`ClusterEventKind::Object`].
+    pub fn update(&self) -> Option<&ObjectUpdate> {
+        match &self.kind {
+            ClusterEventKind::Object(update) => Some(update),
+            _ => None,
+        }
+    }
+
+    /// An error if partitions went offline or records were lost, a warning for other failures, `None` for routine.
+    pub fn severity(&self) -> Option<Severity> {
+        use BrokerChange as B;
+        let own = match self.kind {
+            _ if self.effects.offline > 0 || self.effects.unclean > 0 => Some(Severity::Error),
+            ClusterEventKind::Missing { .. } => Some(Severity::Error),
+            ClusterEventKind::Broker {
+                change: B::Down | B::StartedUncleanly | B::DirectoryFailed | B::UnregisteredUnknown,
+                ..
+            }
+            | ClusterEventKind::Controller { change: ControllerChange::UnregisteredUnknown, .. } => {
+                Some(Severity::Warning)
+            }
+            _ => (self.effects.out_of_sync > 0).then_some(Severity::Warning),
+        };
+        self.children.iter().map(Self::severity).fold(own, Option::max)
+    }
+}

@@ -1,0 +1,334 @@
+//! Events and intervals in words. All texts are unescaped.
+
+use super::cluster_event::MAX_NAMES;
+use super::fold::node;
+use super::{
+    BrokerChange, ClusterEvent, ClusterEventKind as Kind, ControllerChange, DecommissionForm, Interval, IntervalKind,
+    Lasted, ObjectUpdate, PartitionEffects, ReleaseChange,
+};
+use crate::model::{self, Id, Value};
+use crate::text::{Clock, Span, Thousands, counted, listed};
+use std::collections::BTreeSet;
+use std::fmt;
+
+/// Durations of a second or more are shown without milliseconds.
+fn duration(ms: i64) -> Span {
+    Span(if ms < 1000 { ms } else { ms - ms % 1000 })
+}
+
+/// `for 6m`, or `until the log ends (48m)`; with `{:#}` the duration alone.
+impl fmt::Display for Lasted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match duration(self.ms) {
+            span if f.alternate() => write!(f, "{span}"),
+            Span(..1000) if self.ongoing => write!(f, "until the log ends"),
+            span if self.ongoing => write!(f, "until the log ends ({span})"),
+            span => write!(f, "for {span}"),
+        }
+    }
+}
+
+fn partitions(count: u64) -> String {
+    counted(Thousands(count), "partition", "partitions")
+}
+
+/// `a, b, c and 4 more`, where `count` includes the names.
+fn first_of(names: &[String], count: usize) -> String {
+    match count.saturating_sub(names.len()) {
+        0 => listed(names),
+        more => format!("{} and {} more", names.join(", "), Thousands(more as u64)),
+    }
+}
+
+/// The names of a few partitions, or the number of many.
+fn named_partitions(names: &[String], count: u64) -> String {
+    if count <= MAX_NAMES as u64 { listed(names) } else { partitions(count) }
+}
+
+/// `broker 2`, `brokers 1 and 3` or `brokers 1 to 50`.
+fn nodes<'a>(role: &str, events: impl IntoIterator<Item = &'a ClusterEvent>) -> String {
+    let ids = Vec::from_iter(events.into_iter().filter_map(node).collect::<BTreeSet<_>>());
+    match ids.as_slice() {
+        [id] => format!("{role} {id}"),
+        [first, _, _, .., last] if last.abs_diff(*first) as usize == ids.len() - 1 => {
+            format!("{role}s {first} to {last}")
+        }
+        _ => format!("{role}s {}", listed(&ids)),
+    }
+}
+
+/// `key 8 -> 2`, for a static config or the config of a deleted topic.
+pub(super) fn setting(key: &str, before: Option<&Value>, after: Option<&Value>) -> String {
+    let text = |value: &Value| match value {
+        Value::Null => "null".to_owned(),
+        Value::Text(text) if text.is_empty() => "\"\"".to_owned(),
+        value => value.inline(),
+    };
+    match (before.map(text), after.map(text)) {
+        (Some(old), Some(new)) if old == new => format!("{key} changed"),
+        (Some(old), Some(new)) => format!("{key} {old} -> {new}"),
+        (Some(old), None) => format!("{key} was {old}"),
+        (None, new) => format!("{key}={}", new.unwrap_or_default()),
+    }
+}
+
+impl BrokerChange {
+    fn phrase(self) -> &'static str {
+        match self {
+            Self::Registered => "registered",
+            Self::Started => "started",
+            Self::StartedUncleanly => "restarted without a clean shutdown",
+            Self::Up => "up",
+            Self::UpAgain => "up again",
+            Self::ShuttingDown => "shutting down",
+            Self::Stopped => "shut down",
+            Self::Down => "down",
+            Self::DirectoryFailed => "lost a log directory",
+            Self::Unregistered => "unregistered",
+            Self::UnregisteredUnknown => "unregistered, but had no registration",
+        }
+    }
+}
+
+impl ControllerChange {
+    fn phrase(self) -> &'static str {
+        match self {
+            Self::Registered => "registered",
+            Self::Restarted => "restarted",
+            Self::VoterAdded => "added to the voters",
+            Self::VoterRemoved => "removed from the voters",
+            Self::Decommissioned(DecommissionForm::Entry) => "decommissioned (marked, feature ranges kept)",
+            Self::Decommissioned(DecommissionForm::OpenRanges) => "decommissioned (permissive ranges, not marked)",
+            Self::Decommissioned(DecommissionForm::Both) => "decommissioned (marked, with permissive ranges)",
+            Self::Returned => "back in service after being decommissioned",
+            Self::Unregistered => "unregistered",
+            Self::UnregisteredUnknown => "unregistered, but had no registration",
+        }
+    }
+}
+
+impl ClusterEvent {
+    /// What happened, in a few words: `broker 2 down for 17m`.
+    pub fn title(&self) -> String {
+        // A controlled shutdown normally takes seconds.
+        let is_shutdown = matches!(self.kind, Kind::Broker { change: BrokerChange::ShuttingDown, .. });
+        let shortest = if is_shutdown { 30_000 } else { 1_000 };
+        self.title_with(self.lasted.filter(|lasted| lasted.ms >= shortest || lasted.ongoing))
+    }
+
+    /// The title without a duration: `broker 2 down`.
+    pub fn headline(&self) -> String {
+        self.title_with(None)
+    }
+
+    fn title_with(&self, lasted: Option<Lasted>) -> String {
+        let took = lasted.map_or_else(String::new, |lasted| format!(" in {lasted:#}"));
+        let lasted = lasted.map_or_else(String::new, |lasted| format!(" {lasted}"));
+        match &self.kind {
+            Kind::Election { leader, epoch, previous, .. } => {
+                let again = if *previous == Some(*leader) { " again" } else { "" };
+                format!("controller {leader} becomes leader{again} (epoch {epoch}){lasted}")
+            }
+            Kind::Broker { .. } | Kind::Controller { .. } | Kind::StaticConfigs { .. } => {
+                self.node_title(std::slice::from_ref(self)) + &lasted
+            }
+            Kind::TopicCreated { name, partitions: count, .. } => {
+                format!("topic {name} created ({})", partitions(*count))
+            }
+            Kind::TopicDeleted { name, partitions: count, .. } => {
+                format!("topic {name} deleted ({})", partitions(*count))
+            }
+            Kind::PartitionsAdded { name, partitions: count, .. } => {
+                format!("{} added to topic {name}", partitions(*count))
+            }
+            Kind::Partitions => self.effects.describe(None).join("; "),
+            Kind::Object(update) => update.description.clone(),
+            Kind::Missing { first, last } => format!("offsets {first} to {last} are missing or damaged"),
+            Kind::Restart { broker } => format!("broker {broker} restarted{took}"),
+            Kind::RollingRestart => {
+                let restarts = || self.children.iter().filter(|child| child.kind != Kind::Partitions);
+                let are_together = restarts().map(|one| one.start).max() < restarts().map(|one| one.end).min();
+                let how = if are_together { "simultaneous" } else { "rolling" };
+                format!("{how} restart of {}{took}", nodes("broker", restarts()))
+            }
+            Kind::Group => self.children.first().map(|first| first.group_title(self)).unwrap_or_default(),
+        }
+    }
+
+    /// Describes this event's step as that of all `members`.
+    fn node_title(&self, members: &[Self]) -> String {
+        let (role, phrase) = match self.kind {
+            Kind::Broker { change, .. } => ("broker", change.phrase()),
+            Kind::Controller { change, .. } => ("controller", change.phrase()),
+            _ => ("broker", "restarted with different static configs"),
+        };
+        format!("{} {phrase}", nodes(role, members))
+    }
+
+    /// The title of a `group` of events like this one.
+    fn group_title(&self, group: &Self) -> String {
+        let (count, until) = (Thousands(group.children.len() as u64), Clock(group.end.time));
+        match &self.kind {
+            Kind::Broker { .. } | Kind::Controller { .. } | Kind::StaticConfigs { .. } => {
+                let title = self.node_title(&group.children);
+                let is_repeated = group.children.iter().all(|other| node(other) == node(self));
+                let same_duration = group.children.iter().map(|other| other.lasted).max().flatten();
+                match same_duration.filter(|longest| longest.ms >= 1000 || longest.ongoing) {
+                    _ if is_repeated => format!("{title} {count} times, until {until}"),
+                    Some(longest) if longest.ongoing && group.children.iter().all(Self::is_ongoing) => {
+                        format!("{title} {longest}")
+                    }
+                    Some(longest) if !longest.ongoing => format!("{title} for up to {longest:#}"),
+                    _ => title,
+                }
+            }
+            Kind::Election { .. } => {
+                format!("{count} elections among {}, until {until}", nodes("controller", &group.children))
+            }
+            Kind::TopicCreated { .. } => format!("{count} topics created"),
+            Kind::TopicDeleted { .. } => format!("{count} topics deleted"),
+            Kind::PartitionsAdded { .. } => format!("partitions added to {count} topics"),
+            Kind::Object(update) => match update.id.kind() {
+                model::Kind::Acl => format!("{count} ACLs changed"),
+                model::Kind::Scram => format!("{count} credentials changed"),
+                kind => format!("{count} {} changed", kind.plural()),
+            },
+            _ => format!("partitions changed {count} times, until {until}"),
+        }
+    }
+
+    fn is_ongoing(&self) -> bool {
+        self.lasted.is_some_and(|lasted| lasted.ongoing)
+    }
+
+    /// The releases that its nodes changed between, if any did.
+    fn release(&self) -> Option<&ReleaseChange> {
+        match &self.kind {
+            Kind::Broker { release, .. } | Kind::Controller { release, .. } => release.as_ref(),
+            _ => self.children.iter().find_map(Self::release),
+        }
+    }
+
+    /// The first few children, as `describe` names them.
+    fn first_children(&self, describe: impl Fn(&Self) -> Option<String>) -> Option<String> {
+        let names: Vec<String> = self.children.iter().take(MAX_NAMES).filter_map(describe).collect();
+        (!names.is_empty()).then(|| first_of(&names, self.children.len()))
+    }
+
+    fn settings(&self) -> Option<String> {
+        self.first_children(|child| {
+            let ObjectUpdate { id: Id::Config(_, key) | Id::StaticConfig(_, key), before, after, .. } =
+                child.update()?
+            else {
+                return None;
+            };
+            Some(setting(key, before.as_ref(), after.as_ref()))
+        })
+    }
+
+    /// Its effects and other particulars, one phrase each: `39 partitions get a new leader`.
+    pub fn details(&self) -> Vec<String> {
+        let release = self.release().map(|ReleaseChange { before, after }| format!("Kafka {before} -> {after}"));
+        let mut details = Vec::from_iter(release);
+        match &self.kind {
+            Kind::Election { silence_ms, .. } => {
+                details.extend(silence_ms.map(|ms| format!("there was none for up to {}", duration(ms))));
+            }
+            // Internal topics have the same configs everywhere.
+            Kind::TopicCreated { name, .. } if name.starts_with("__") => {}
+            Kind::TopicCreated { .. } | Kind::TopicDeleted { .. } | Kind::StaticConfigs { .. } => {
+                details.extend(self.settings());
+            }
+            Kind::Missing { .. } => details.push("what happened there is unknown".to_owned()),
+            Kind::Restart { .. } | Kind::RollingRestart => {
+                details.push(self.restart_outage());
+                details.extend(self.effects.describe_unclean());
+                return details;
+            }
+            Kind::Partitions => return details,
+            Kind::Group => details.extend(match self.children.first() {
+                Some(first) if matches!(first.kind, Kind::StaticConfigs { .. }) => first.settings(),
+                _ => self.first_children(|child| match &child.kind {
+                    Kind::TopicCreated { name, .. }
+                    | Kind::TopicDeleted { name, .. }
+                    | Kind::PartitionsAdded { name, .. } => Some(name.to_string()),
+                    Kind::Object(update) if update.id.kind() != model::Kind::Acl => Some(update.id.name(None)),
+                    _ => None,
+                }),
+            }),
+            _ => {}
+        }
+        details.extend(self.effects.describe(self.lasted));
+        details
+    }
+
+    fn restart_outage(&self) -> String {
+        let PartitionEffects { offline, offline_names, offline_for, .. } = &self.effects;
+        // A partition may have gone offline with several brokers, and for different times.
+        let is_sum = self.children.iter().filter(|child| child.effects.offline > 0).count() > 1;
+        let subject = match offline_names.len() {
+            few @ ..MAX_NAMES => named_partitions(offline_names, few as u64),
+            _ if is_sum && *offline > MAX_NAMES as u64 => format!("up to {}", partitions(*offline)),
+            _ => named_partitions(offline_names, *offline),
+        };
+        let verb = if offline_names.len() == 1 { "was" } else { "were" };
+        match offline_for {
+            _ if *offline == 0 => "it took no partition offline".to_owned(),
+            Some(lasted) if is_sum && !lasted.ongoing => {
+                format!("{subject} {verb} offline, at most {lasted} at a time")
+            }
+            Some(lasted) => format!("{subject} {verb} offline {lasted}"),
+            None => format!("{subject} went offline"),
+        }
+    }
+
+    /// The title and the details on one line.
+    pub fn summary(&self) -> String {
+        match self.details() {
+            details if details.is_empty() => self.title(),
+            details => format!("{}: {}", self.title(), details.join("; ")),
+        }
+    }
+}
+
+impl PartitionEffects {
+    /// One phrase for each effect. If the cause `lasted` until the log ends, that is not repeated.
+    fn describe(&self, lasted: Option<Lasted>) -> Vec<String> {
+        let phrase = |subject: String, count: u64, one: &str, many: &str| {
+            (count > 0).then(|| format!("{subject} {}", if count == 1 { one } else { many }))
+        };
+        let count = |count: u64, one, many| phrase(partitions(count), count, one, many);
+        let offline_for = self.offline_for.filter(|own| !own.ongoing || Some(*own) != lasted);
+        let offline = named_partitions(&self.offline_names, self.offline);
+        let offline = phrase(offline, self.offline, "goes offline", "go offline");
+        let phrases = [
+            offline.map(|text| offline_for.map_or_else(|| text.clone(), |lasted| format!("{text} {lasted}"))),
+            count(self.online, "is online again", "are online again"),
+            count(self.moved, "gets a new leader", "get a new leader"),
+            self.describe_unclean(),
+            count(self.out_of_sync, "loses an in-sync replica", "lose an in-sync replica"),
+            count(self.reassigning, "begins a reassignment", "begin a reassignment"),
+            count(self.reassigned, "ends a reassignment", "end a reassignment"),
+        ];
+        phrases.into_iter().flatten().collect()
+    }
+
+    fn describe_unclean(&self) -> Option<String> {
+        (self.unclean > 0).then(|| format!("unclean election in {}, so records may be lost", partitions(self.unclean)))
+    }
+}
+
+impl Interval {
+    /// What was the case: `broker 2 down`.
+    pub fn title(&self) -> String {
+        match &self.kind {
+            IntervalKind::Leader { id: Some(id), epoch } => format!("controller {id} leads (epoch {epoch})"),
+            IntervalKind::Leader { id: None, epoch } => format!("an unknown controller leads (epoch {epoch})"),
+            IntervalKind::NoLeader => "no leader".to_owned(),
+            IntervalKind::Broker { id, state } => format!("broker {id} {state}"),
+            IntervalKind::Offline { partitions, names } => format!("{} offline", named_partitions(names, *partitions)),
+            IntervalKind::OutOfSync { peak } => format!("replicas out of sync in up to {}", partitions(*peak)),
+            IntervalKind::Unknown => "unknown state".to_owned(),
+        }
+    }
+}

@@ -1,0 +1,208 @@
+//! Folds events that belong together into one. The events of one node never change their order.
+
+use super::{BrokerChange, ClusterEvent, ClusterEventKind as Kind, Lasted};
+use crate::image::METADATA_VERSION;
+use crate::model::{self, Id};
+use std::collections::{HashMap, HashSet};
+
+const SECOND: i64 = 1_000;
+const MINUTE: i64 = 60 * SECOND;
+/// The longest time that a restart takes, and the longest pause within a rolling restart.
+const RESTART_MS: i64 = 30 * MINUTE;
+/// Twice the default of `leader.imbalance.check.interval.seconds`, after which leaders return to a restarted broker.
+const REBALANCE_MS: i64 = 10 * MINUTE;
+/// How many events may lie between two that are folded.
+const LOOK_BACK: usize = 20;
+
+/// Folds `events`, which are in log order.
+pub(super) fn fold(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
+    fold_bursts(fold_nodes(fold_rolling_restarts(fold_restarts(events))))
+}
+
+fn parent(kind: Kind, first: ClusterEvent) -> ClusterEvent {
+    let mut parent = ClusterEvent::new(kind, first.start);
+    parent.adopt(first);
+    parent
+}
+
+/// Replaces the events at `members`, which must be in ascending order, by one of `kind`.
+fn fold_into(kind: Kind, members: &[usize], slots: &mut [Option<ClusterEvent>]) {
+    let mut children = members.iter().filter_map(|index| slots.get_mut(*index)?.take());
+    let Some(mut folded) = children.next().map(|first| parent(kind, first)) else { return };
+    children.for_each(|child| folded.adopt(child));
+    let last = folded.children.iter().filter(|child| child.kind != Kind::Partitions).map(|child| child.end).max();
+    folded.lasted = last.map(|last| Lasted { ms: last.since(folded.start), ongoing: false });
+    if let Some(slot) = members.first().and_then(|index| slots.get_mut(*index)) {
+        *slot = Some(folded);
+    }
+}
+
+/// A restart is a controlled shutdown, a new registration and the unfencing. A crash is never hidden in one.
+fn fold_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
+    use BrokerChange as B;
+    let mut begun: HashMap<i32, (&ClusterEvent, Vec<usize>)> = HashMap::new();
+    let mut restarts = Vec::new();
+    for (index, event) in events.iter().enumerate() {
+        let Kind::Broker { id, change, .. } = event.kind else { continue };
+        match (change, begun.remove(&id)) {
+            (B::ShuttingDown, _) => drop(begun.insert(id, (event, vec![index]))),
+            (B::Stopped | B::Started, Some((first, mut steps))) => {
+                steps.push(index);
+                begun.insert(id, (first, steps));
+            }
+            (B::UpAgain, Some((first, mut steps))) if event.start.since(first.start) <= RESTART_MS => {
+                steps.push(index);
+                restarts.push((id, steps));
+            }
+            _ => {}
+        }
+    }
+    let mut slots: Vec<_> = events.into_iter().map(Some).collect();
+    for (broker, steps) in restarts {
+        fold_into(Kind::Restart { broker }, &steps, &mut slots);
+    }
+    slots.into_iter().flatten().collect()
+}
+
+/// A rolling restart ends with a long pause, or when a broker has its second turn.
+fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
+    let mut rounds: Vec<(HashSet<i32>, Vec<usize>)> = Vec::new();
+    let mut latest: Option<&ClusterEvent> = None;
+    for (index, event) in events.iter().enumerate() {
+        let is_within = |ms| latest.is_some_and(|latest| event.start.since(latest.end) <= ms);
+        let is_rebalance =
+            event.effects == super::PartitionEffects { moved: event.effects.moved, ..Default::default() };
+        match (&event.kind, rounds.last_mut()) {
+            (Kind::Restart { broker }, Some((brokers, members)))
+                if is_within(RESTART_MS) && !brokers.contains(broker) =>
+            {
+                brokers.insert(*broker);
+                members.push(index);
+            }
+            (Kind::Restart { broker }, _) => rounds.push((HashSet::from([*broker]), vec![index])),
+            (Kind::Partitions, Some((_, members))) if is_rebalance && is_within(REBALANCE_MS) => {
+                members.push(index);
+                continue;
+            }
+            // What follows a failure is not shown before it.
+            (Kind::Broker { id, .. }, Some((brokers, _))) if !brokers.contains(id) => {
+                latest = None;
+                continue;
+            }
+            _ => continue,
+        }
+        latest = Some(event);
+    }
+    let mut slots: Vec<_> = events.into_iter().map(Some).collect();
+    for (_, members) in rounds.iter().filter(|(brokers, _)| brokers.len() > 1) {
+        fold_into(Kind::RollingRestart, members, &mut slots);
+    }
+    slots.into_iter().flatten().collect()
+}
+
+/// The node that an event is about. A combined node has one id for both of its roles.
+pub(super) fn node(event: &ClusterEvent) -> Option<i32> {
+    match event.kind {
+        Kind::Broker { id, .. } | Kind::Controller { id, .. } => Some(id),
+        Kind::StaticConfigs { broker } | Kind::Restart { broker } => Some(broker),
+        Kind::Election { leader, .. } => Some(leader.0),
+        _ => None,
+    }
+}
+
+/// The members of a group, or the event itself.
+fn members(event: &ClusterEvent) -> &[ClusterEvent] {
+    if event.kind == Kind::Group { &event.children } else { std::slice::from_ref(event) }
+}
+
+fn is_about(event: &ClusterEvent, id: i32) -> bool {
+    node(event) == Some(id) || (event.is_fold() && event.children.iter().rev().any(|child| is_about(child, id)))
+}
+
+/// Whether the same thing happened to the nodes of both events, close enough in time to share a line.
+fn is_same_step(a: &ClusterEvent, b: &ClusterEvent) -> bool {
+    let is_close = |ms| b.start.since(a.start) <= ms && a.effects.is_empty() && b.effects.is_empty();
+    match (&a.kind, &b.kind) {
+        (Kind::Broker { change, release, .. }, Kind::Broker { change: other, release: its, .. }) => {
+            (change, release) == (other, its) && is_close(SECOND)
+        }
+        (Kind::Controller { change, release, .. }, Kind::Controller { change: other, release: its, .. }) => {
+            (change, release) == (other, its) && is_close(SECOND)
+        }
+        (Kind::StaticConfigs { .. }, Kind::StaticConfigs { .. }) => {
+            fn setting(key: &ClusterEvent) -> Option<impl PartialEq> {
+                let Kind::Object(update) = &key.kind else { return None };
+                let Id::StaticConfig(_, name) = &update.id else { return None };
+                Some((name, &update.before, &update.after))
+            }
+            is_close(RESTART_MS) && a.children.iter().map(setting).eq(b.children.iter().map(setting))
+        }
+        _ => false,
+    }
+}
+
+fn join(group: &mut ClusterEvent, event: ClusterEvent) {
+    if group.kind != Kind::Group {
+        let first = std::mem::replace(group, ClusterEvent::new(Kind::Group, group.start));
+        group.adopt(first);
+    }
+    group.adopt(event);
+}
+
+/// Folds the same step of several nodes: `brokers 1, 2 and 3 up`.
+fn fold_nodes(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
+    let mut folded: Vec<ClusterEvent> = Vec::new();
+    for event in events {
+        let is_same = |earlier: &ClusterEvent| members(earlier).last().is_some_and(|last| is_same_step(last, &event));
+        let mut recent = folded.iter_mut().rev().take(LOOK_BACK);
+        let nearest = node(&event).and_then(|id| {
+            let earlier = recent.find(|earlier| is_same(earlier) || is_about(earlier, id))?;
+            (!is_about(earlier, id)).then_some(earlier)
+        });
+        match nearest {
+            Some(group) => join(group, event),
+            None => folded.push(event),
+        }
+    }
+    folded
+}
+
+/// Whether `b` continues a burst that `a` is part of.
+fn is_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
+    let is_within = |ms| b.start.since(a.end) <= ms;
+    let is_level = |id: &Id| matches!(id, Id::Feature(name) if **name == *METADATA_VERSION);
+    match (&a.kind, &b.kind) {
+        (Kind::Object(a), Kind::Object(b)) => {
+            a.id.kind() == b.id.kind() && !is_level(&a.id) && !is_level(&b.id) && is_within(SECOND)
+        }
+        (Kind::TopicCreated { .. }, Kind::TopicCreated { .. })
+        | (Kind::TopicDeleted { .. }, Kind::TopicDeleted { .. })
+        | (Kind::PartitionsAdded { .. }, Kind::PartitionsAdded { .. }) => is_within(SECOND),
+        (Kind::Election { .. }, Kind::Election { .. }) => is_within(MINUTE),
+        (Kind::Partitions, Kind::Partitions) => a.severity() == b.severity() && is_within(REBALANCE_MS),
+        // A node that keeps restarting.
+        (Kind::Broker { .. } | Kind::Controller { .. }, _) => a.kind == b.kind,
+        _ => false,
+    }
+}
+
+fn fold_bursts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
+    let bursts: Vec<usize> = events.chunk_by(is_burst).map(<[_]>::len).collect();
+    let (mut events, mut folded) = (events.into_iter(), Vec::new());
+    for length in bursts {
+        let mut burst = events.by_ref().take(length);
+        let Some(mut first) = burst.next() else { continue };
+        let most_lines = match &first.kind {
+            // The first leader of a cluster sets all features at once.
+            Kind::Object(update) if update.id.kind() == model::Kind::Feature => 2,
+            Kind::Broker { .. } | Kind::Controller { .. } => 1,
+            _ => 5,
+        };
+        if length > most_lines {
+            burst.by_ref().for_each(|event| join(&mut first, event));
+        }
+        folded.push(first);
+        folded.extend(burst);
+    }
+    folded
+}
