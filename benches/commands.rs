@@ -81,12 +81,16 @@ fn main() -> ExitCode {
 
     let (directory, state) = (snapshot.parent().unwrap(), Log::open(&snapshot, &Options::default()).unwrap());
     let topics: Vec<_> = State::read(state.into()).image().topics().iter().map(|topic| topic.id()).collect();
-    println!("memory beside the files: {} MiB", memory(&snapshot));
+    println!("memory beside the files: {} MiB", memory(&snapshot, READ));
+    diffs(&folder.path().join("diffs"));
     for times in [1, 3] {
         large::changes(directory, &topics, PARTITIONS, times);
         let (read, changed) = (median(OURS, &snapshot, READ), median(OURS, directory, READ));
         let (each, info) = ((changed / read - 1.0) / f64::from(times), median(OURS, directory, &["info", "PATH"]));
-        print!("every partition changed {times} x: {changed:.2} s, info {info:.2} s, {} MiB; ", memory(directory));
+        print!(
+            "every partition changed {times} x: {changed:.2} s, info {info:.2} s, {} MiB; ",
+            memory(directory, READ)
+        );
         println!("a change costs {each:.1} partition records");
     }
     for topics in [TOPICS / 10, TOPICS, TOPICS * 4] {
@@ -98,6 +102,26 @@ fn main() -> ExitCode {
     let small = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots/kafka-4.4.0-dynamic/controller-3001");
     println!("info of a small directory: {:.1} ms", median(OURS, &small, &["info", "PATH"]) * 1e3);
     ExitCode::SUCCESS
+}
+
+/// Compares two snapshots in which few partitions differ, and two in which all do. The first should take at most 2.5
+/// reads, and no option should need more than 1 GB.
+fn diffs(directory: &Path) {
+    let [base, few, all] = [0, 1000, TOPICS * PARTITIONS].map(|shrunk| {
+        let directory = directory.join(shrunk.to_string());
+        fs::create_dir_all(&directory).unwrap();
+        large::checkpoint_with(&directory, TOPICS, PARTITIONS, shrunk)
+    });
+    let reads = median(OURS, &base, &["diff", "PATH", few.to_str().unwrap()]) / median(OURS, &base, READ);
+    println!("diff, 1,000 partitions differ: {reads:.2} reads");
+    for options in ["", "-q", "--stat", "--risk", "-v --risk", "-o json --risk", "-o csv", "-o commands"] {
+        let command: Vec<&str> =
+            ["diff", "PATH", all.to_str().unwrap()].into_iter().chain(options.split_whitespace()).collect();
+        println!("diff {options:14} all differ: {:.2} s, {} MiB", run(OURS, &base, &command), memory(&base, &command));
+    }
+    let lines = ["tree", "PATH", "-o", "lines"];
+    println!("tree -o lines: {:.2} s, {} MiB", run(OURS, &base, &lines), memory(&base, &lines));
+    fs::remove_dir_all(directory).unwrap();
 }
 
 /// A snapshot in a new directory.
@@ -140,9 +164,9 @@ fn run(program: &str, path: &Path, command: &[&str]) -> f64 {
     began.elapsed().as_secs_f64()
 }
 
-/// The most memory that reading takes beside mapped files, in MiB; 0 where there is no /proc.
-fn memory(path: &Path) -> u64 {
-    let mut child = with_path(Command::new(OURS), path, READ).stdout(Stdio::null()).spawn().unwrap();
+/// The most memory that a command takes beside mapped files, in MiB; 0 where there is no /proc.
+fn memory(path: &Path, command: &[&str]) -> u64 {
+    let mut child = with_path(Command::new(OURS), path, command).stdout(Stdio::null()).spawn().unwrap();
     let mut most = 0;
     while child.try_wait().unwrap().is_none() {
         let status = fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();

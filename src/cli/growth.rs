@@ -4,6 +4,7 @@ use super::common::Common;
 use super::console::{Console, Tone};
 use super::json;
 use super::outcome::{Answer, Outcome};
+use super::sheet::Csv;
 use crate::overview::{FlappingReport, GrowthReport};
 use crate::page::{Page, Row};
 use crate::record::NoOpRecord;
@@ -35,6 +36,10 @@ pub(crate) struct GrowthArgs {
 enum GrowthFormat {
     Text,
     Json,
+    /// One JSON object per period and record type
+    Jsonl,
+    /// The same rows, for spreadsheets
+    Csv,
 }
 
 #[derive(Serialize)]
@@ -48,11 +53,20 @@ struct Document<'a> {
 pub(crate) fn run(args: &GrowthArgs, common: &Common, console: &mut Console<'_>) -> Answer {
     let log = common.open(&args.path)?;
     let growth = GrowthReport::of(&log);
+    let mut rows = growth.steps.iter().flat_map(|step| {
+        let row = |name: &str, records: u64, bytes: u64| serde_json::json!({"from": step.from, "type": name, "records": records, "bytes": bytes});
+        step.types.iter().map(move |of| row(&of.name, of.records, of.bytes))
+    });
     match args.format {
         GrowthFormat::Json => {
             json::print(&Document { path: args.path.to_string_lossy(), growth: &growth }, console)?;
         }
         GrowthFormat::Text => console.show(&page(&growth))?,
+        GrowthFormat::Jsonl => rows.try_for_each(|row| json::line(&row, console.out))?,
+        GrowthFormat::Csv => {
+            let csv = Csv::new(&["from", "type", "records", "bytes"], console.out)?;
+            rows.try_for_each(|row| csv.row(&row, console.out))?;
+        }
     }
     Ok(Outcome::of(log.problems()))
 }

@@ -23,11 +23,6 @@ impl Warnings {
         }
     }
 
-    /// Whether any state lacks records.
-    pub(crate) fn any(&self) -> bool {
-        !self.0.lock().unwrap_or_else(PoisonError::into_inner).0.is_empty()
-    }
-
     /// Takes the warnings that have not been printed.
     pub(crate) fn take(&self) -> Vec<String> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);

@@ -54,7 +54,8 @@ mod verify;
 mod when;
 
 use crate::error::{Error, ErrorKind};
-use crate::text::escape_sentence;
+use crate::log::Moment;
+use crate::text::{Utc, escape_sentence};
 use clap::error::{ContextKind, ErrorKind as Unparsed};
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use common::{At, Common};
@@ -222,6 +223,9 @@ impl Cli {
     fn settle(&mut self, path: &Path) -> Result<(), Failure> {
         let when = self.command.as_ref().map_or(self.at.at, Command::at);
         self.common.at = when.map(|when| when.moment(path, &self.common)).transpose()?;
+        if let (Some(When::Relative(_)), Some(Moment::Time(time))) = (when, self.common.at) {
+            self.common.note(format!("counted from the end of the log, the requested time is {}", Utc(time)));
+        }
         Ok(())
     }
 }

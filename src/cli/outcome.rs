@@ -29,8 +29,6 @@ pub(crate) struct Outcome {
     pub(crate) is_told: bool,
     /// Whether the command has accounted for the damage in `negative`.
     pub(crate) is_judged: bool,
-    /// Whether damage makes a positive answer unreliable, which gives exit status 2.
-    pub(crate) damage_is_trouble: bool,
 }
 
 impl Outcome {
@@ -222,10 +220,6 @@ fn closing(outcome: &Outcome, common: &Common, is_terminal: bool, err: &mut dyn 
     match (outcome.failed, errors) {
         (true, _) => CANNOT,
         (false, 0) if !outcome.negative => ANSWERED,
-        (false, _) if outcome.damage_is_trouble && !outcome.negative => {
-            let _ = writeln!(err, "kraftlens: no differences found, but some data is unreadable");
-            CANNOT
-        }
         (false, _) => FOUND,
     }
 }

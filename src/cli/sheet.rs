@@ -5,9 +5,11 @@ use super::json::VERSION;
 use super::list::ListFormat;
 use super::pieces::{LONG, in_order, room_for};
 use crate::model::{Field, Form, Line, Sink, Type};
-use crate::text::{Append as _, display_width};
+use crate::text::{Append as _, display_width, escape};
 use rayon::prelude::*;
-use std::io;
+use serde::Serialize;
+use serde_json::Value as Json;
+use std::io::{self, Write};
 use std::ops::Range;
 
 /// Limits, in rows and bytes, on a batch of text rows that share column widths.
@@ -138,6 +140,44 @@ fn guard(text: &mut String, from: usize, kind: Type) {
     if quoted {
         text.push('"');
     }
+}
+
+/// Writes rows that have a JSON form as CSV, one at a time. Lists are joined with commas; null and absent are empty.
+pub(crate) struct Csv(&'static [&'static str]);
+
+impl Csv {
+    /// Writes the header. `columns` are keys of the rows' JSON.
+    pub(crate) fn new(columns: &'static [&'static str], out: &mut dyn Write) -> io::Result<Self> {
+        writeln!(out, "{}", columns.join(",")).map(|()| Self(columns))
+    }
+
+    pub(crate) fn row(&self, row: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
+        fn cell(value: &Json) -> String {
+            match value {
+                Json::Null => String::new(),
+                Json::String(text) => text.clone(),
+                Json::Array(all) => all.iter().map(cell).collect::<Vec<_>>().join(","),
+                value => value.to_string(),
+            }
+        }
+        let row = serde_json::to_value(row)?;
+        let cells: Vec<String> = self.0.iter().map(|column| row.get(column).map(cell).unwrap_or_default()).collect();
+        let mut line = String::new();
+        add_csv_row(cells.iter().map(|cell| escape(cell)), &mut line);
+        out.write_all(line.as_bytes())
+    }
+}
+
+/// Appends a line of CSV. The cells must already be escaped for a terminal.
+pub(crate) fn add_csv_row(cells: impl IntoIterator<Item = impl AsRef<str>>, out: &mut String) {
+    for cell in cells {
+        let from = out.len();
+        out.push_str(cell.as_ref());
+        guard(out, from, Type::Text);
+        out.push(',');
+    }
+    out.pop();
+    out.push('\n');
 }
 
 impl Sheet<'_> {

@@ -5,8 +5,11 @@ use super::console::{Console, Paint, Tone};
 use super::nodes::{self, Here, JsonNodes, NodeFormat, NodeJson};
 use super::outcome::{Answer, Failure, usage};
 use super::pieces::{LONG, in_order};
+use super::selection::SelectionArgs;
 use super::shell;
+use crate::diff::{damage, facts};
 use crate::image::Topic;
+use crate::log::Trust;
 use crate::model::{Derived, Field, Form, Id, Kind, Line, Object, Part};
 use crate::text::{Append as _, Escaped, escape};
 use crate::tree::{Child, Node, TopicsBy, Tree, partitions, push_component, quote, topic_fields};
@@ -19,11 +22,15 @@ use std::path::PathBuf;
 ///
 /// /image is the tree of kafka-metadata-shell. Beside it are /quorum, /static-configs, /files, /problems and others: / shows
 /// all. Formats: `kafka` is what Kafka's shell prints; `kafka-jsonl` is for comparing with a running Kafka.
+///
+/// `-o lines` prints the state for git: sorted, one fact per line, with secrets masked and without volatile fields. It
+/// takes --only and --ignore as `diff` does. If the input is damaged, it prints nothing and exits with 2.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kraftlens tree /var/lib/kafka /image/cluster
-  kraftlens tree /var/lib/kafka / -o jsonl")]
+  kraftlens tree /var/lib/kafka / -o jsonl
+  kraftlens tree /var/lib/kafka -o lines --only settings > cluster.txt")]
 pub(crate) struct TreeArgs {
     /// Directory, file or archive to read, or - for stdin
     path: PathBuf,
@@ -35,6 +42,9 @@ pub(crate) struct TreeArgs {
     /// Print what kafka-metadata-shell 4.3.1 prints, byte for byte
     #[arg(long, conflicts_with = "format")]
     pub(crate) compat: bool,
+
+    #[command(flatten)]
+    selection: SelectionArgs,
 
     #[command(flatten)]
     pub(crate) at: At,
@@ -53,6 +63,8 @@ enum TreeFormat {
     Json,
     /// One JSON object a line, without the document around them
     Jsonl,
+    /// Sorted lines, one fact each; the same state gives the same bytes
+    Lines,
     /// What Kafka's metadata shell prints
     Kafka,
     /// Kafka's tree as a server holds it, a {"path","kind","text"} a line; takes no ENTRY
@@ -72,6 +84,11 @@ pub(crate) fn run(args: &TreeArgs, common: &Common, console: &mut Console<'_>) -
 /// Returns true if part of the request failed; the error is already on stderr.
 pub(crate) fn show(args: &TreeArgs, here: Here<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     let tree = here.tree;
+    if args.format == TreeFormat::Lines {
+        return lines(args, tree, console);
+    } else if !args.selection.parse()?.is_everything() {
+        return Err(usage("--only and --ignore need -o lines; other formats take an ENTRY"));
+    }
     let usual = [if here.at == "/" { "/image" } else { "." }.to_owned()];
     let wanted = if args.nodes.is_empty() { usual.as_slice() } else { &args.nodes };
     let (found, failed) = here.resolve(wanted, console);
@@ -81,7 +98,7 @@ pub(crate) fn show(args: &TreeArgs, here: Here<'_>, console: &mut Console<'_>) -
             writeln!(console.out, "{line}")?;
             Ok::<_, Failure>(())
         })?,
-        TreeFormat::Text => {
+        TreeFormat::Text | TreeFormat::Lines => {
             for node in &found {
                 Text { tree, paint: console.paint }.write(node, 0, console.out)?;
             }
@@ -106,6 +123,22 @@ pub(crate) fn show(args: &TreeArgs, here: Here<'_>, console: &mut Console<'_>) -
         }
     }
     Ok(failed)
+}
+
+/// Returns true if the input is damaged: in git, whatever it lacks would look deleted.
+fn lines(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+    if !args.nodes.is_empty() {
+        return Err(usage("-o lines takes no ENTRY; use --only"));
+    }
+    let (selection, image) = (args.selection.parse()?, tree.state().image());
+    let is_damaged = damage(tree.state()).next().is_some();
+    if is_damaged && image.log().trust() != Trust::Untrusted {
+        writeln!(console.err, "kraftlens: the input is damaged, or partly unreadable; --untrusted prints the rest")?;
+        return Ok(true);
+    }
+    args.selection.check(&[image])?;
+    facts(image, &selection, tree.reveals(), &mut |lines| console.out.write_all(lines.as_bytes()))?;
+    Ok(is_damaged)
 }
 
 const INDENT: &str = "  ";

@@ -45,9 +45,7 @@ impl When {
                     .ok_or_else(|| usage("the log has no record to count a relative time from"))?
                     .header()
                     .max_timestamp;
-                let time = time.resolve(end, end);
-                common.note(format!("the log ends at {}, so the requested time is {}", Utc(end), Utc(time)));
-                Ok(Moment::Time(time))
+                Ok(Moment::Time(time.resolve(end, end)))
             }
             Self::End => {
                 let log = common.as_of(None).open(path)?;

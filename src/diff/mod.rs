@@ -4,20 +4,28 @@
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
+mod comparison;
+mod damage;
+mod describe;
+mod facts;
 mod merge;
-mod news;
 mod other_cluster;
 mod pairs;
 pub mod restore;
 mod risk;
 mod select;
+mod summary;
 
-pub use news::{Digest, News, sentence};
+pub use comparison::{Change, Comparison, Totals};
+pub use damage::damage;
+pub use describe::sentence;
+pub use facts::facts;
 pub use other_cluster::are_of_two_clusters;
 pub use risk::{Danger, Risk, RiskCode, Risks};
 pub use select::{Selection, Term};
+pub use summary::SummaryRow;
 
-use crate::image::{Change, Image, State};
+use crate::image::{self, Image, State};
 use crate::model::{self, FieldChange, Id, Kind, Object, Part, Value, changes};
 use crate::source::RecordRef;
 use crate::text::named;
@@ -76,6 +84,13 @@ impl Difference {
         self.id.words(self.topic.as_deref())
     }
 
+    /// Whether all that differs changes on its own in normal operation.
+    fn is_volatile(&self) -> bool {
+        self.kind().is_volatile()
+            || self.action == Action::Renumbered
+            || (self.action == Action::Changed && self.fields.iter().all(|field| field.volatile))
+    }
+
     pub fn field(&self, name: &str) -> Option<&FieldChange> {
         self.fields.iter().find(|field| field.name == name)
     }
@@ -96,18 +111,34 @@ pub fn diff<E>(
     selection: &Selection,
     found: &mut dyn FnMut(Difference) -> Result<(), E>,
 ) -> Result<(), E> {
+    let narrow = |difference, object: &Object<'_>| selection.narrow(difference, object);
+    for_each_difference(before, after, selection.by_name, |kind| selection.can_select(kind), narrow, found)
+}
+
+/// Compares the objects of the wanted kinds. `map` runs on all cores, and `found` gets its results in order.
+fn for_each_difference<T: Send, E>(
+    before: &State,
+    after: &State,
+    by_name: bool,
+    is_wanted: impl Fn(Kind) -> bool,
+    map: impl Fn(Difference, &Object<'_>) -> Option<T> + Sync,
+    found: &mut dyn FnMut(T) -> Result<(), E>,
+) -> Result<(), E> {
     /// Pairs per round: enough to keep all cores busy without using much memory.
     const AT_ONCE: usize = 1 << 10;
     let states = States { before: before.image(), after: after.image() };
-    let wanted = |kind: &Kind| kind.is_compared() && selection.can_select(*kind);
-    let mut pairs = states.pairs(Kind::ALL.iter().copied().filter(wanted).collect());
-    let mut compared: Vec<Option<Difference>> = Vec::new();
+    let mut pairs =
+        states.pairs(Kind::ALL.iter().copied().filter(|kind| kind.is_compared() && is_wanted(*kind)).collect());
+    let map = |difference, object: &Object<'_>| {
+        map(if by_name { other_cluster::by_name(difference)? } else { difference }, object)
+    };
+    let mut compared: Vec<Option<T>> = Vec::new();
     loop {
         let some: Vec<Pair<'_>> = pairs.by_ref().take(AT_ONCE).collect();
         let (is_last, ready) = (some.is_empty(), std::mem::take(&mut compared));
         // The next round is compared while this one is reported.
         rayon::in_place_scope(|scope| {
-            scope.spawn(|_| compared = some.into_par_iter().map(|pair| compare(pair, states, selection)).collect());
+            scope.spawn(|_| compared = some.into_par_iter().map(|pair| compare(pair, states, map)).collect());
             ready.into_iter().flatten().try_for_each(&mut *found)
         })?;
         if is_last {
@@ -117,13 +148,12 @@ pub fn diff<E>(
 }
 
 /// Reports the differences that one record caused, excluding side effects. `after` is a resulting state.
-pub fn differences_by(change: &Change, after: &State, found: &mut dyn FnMut(Difference)) {
+pub fn differences_by(change: &image::Change, after: &State, found: &mut dyn FnMut(Difference)) {
     differences_in(change, after.image(), found);
 }
 
 /// Like `differences_by`, but takes any image of the same log. With an empty image, topic names are unknown.
-pub fn differences_in(change: &Change, image: &Image, found: &mut dyn FnMut(Difference)) {
-    let everything = Selection { volatile: true, ..Selection::default() };
+pub fn differences_in(change: &image::Change, image: &Image, found: &mut dyn FnMut(Difference)) {
     changes(change, image.records(), &mut |change| {
         if !change.is_side_effect {
             let gone = match change.before {
@@ -131,14 +161,17 @@ pub fn differences_in(change: &Change, image: &Image, found: &mut dyn FnMut(Diff
                 _ => None,
             };
             let pair = Pair { id: change.id, former: None, before: change.before, after: change.after };
-            if let Some(difference) = compare(pair, States { before: image, after: image }, &everything) {
+            if let Some(difference) =
+                compare(pair, States { before: image, after: image }, |difference, _| Some(difference))
+            {
                 found(Difference { topic: difference.topic.clone().or(gone), ..difference });
             }
         }
     });
 }
 
-fn compare(pair: Pair<'_>, states: States<'_>, selection: &Selection) -> Option<Difference> {
+/// If the pair differs, passes the difference and its object, from either state, to `map`.
+fn compare<T>(pair: Pair<'_>, states: States<'_>, map: impl Fn(Difference, &Object<'_>) -> Option<T>) -> Option<T> {
     let States { before, after } = states;
     let Pair { id, former, .. } = &pair;
     let old_id = former.as_ref().unwrap_or(id);
@@ -170,5 +203,5 @@ fn compare(pair: Pair<'_>, states: States<'_>, selection: &Selection) -> Option<
         former: pair.former,
         id: pair.id,
     };
-    selection.narrow(difference, object)
+    map(difference, object)
 }

@@ -1,6 +1,5 @@
 //! Selections of objects and fields: the meaning of `--only` and `--ignore`.
 
-use super::other_cluster::by_name;
 use super::{Action, Difference};
 use crate::model::{About, FieldChange, Id, Kind, Object, Query};
 use crate::text::distance;
@@ -159,8 +158,7 @@ impl Selection {
     }
 
     /// Reduces a difference to its selected parts, or `None` if nothing remains. `object` may be from either state.
-    pub(super) fn narrow(&self, difference: Difference, object: &Object<'_>) -> Option<Difference> {
-        let mut difference = if self.by_name { by_name(difference)? } else { difference };
+    pub(super) fn narrow(&self, mut difference: Difference, object: &Object<'_>) -> Option<Difference> {
         let kind = difference.kind();
         let covers = |term: &Term| {
             [Some(&difference.id), difference.former.as_ref()]

@@ -244,7 +244,8 @@ pub(super) fn bytes_of(log: &Log, batches: Range<usize>) -> usize {
 fn checkpoint_provenance(log: &Log) -> Option<Provenance> {
     let file = log.checkpoint()?;
     Some(Provenance {
-        offset: file.kind().end()?.plus(-1),
+        // A renamed snapshot does not say where it ends, but its header still has the time.
+        offset: file.kind().end().map_or(Provenance::EMPTY.offset, |end| end.plus(-1)),
         epoch: file.kind().epoch()?,
         time: file.header_time().unwrap_or_default(),
     })

@@ -23,6 +23,11 @@ macro_rules! code {
                 }
             }
 
+            /// The names of all codes that Kafka knows.
+            pub fn names() -> Vec<&'static str> {
+                vec![$($text,)*]
+            }
+
             /// The code with this name.
             pub fn named(name: &str) -> Option<Self> {
                 Self::ALL.iter().copied().find(|code| code.name() == Some(name))

@@ -1,27 +1,56 @@
-//! The JSON of `diff`: a head, a stream of changes, and the totals.
+//! The JSON of `diff` (a head, a stream of changes, and the totals) and its CSV.
 
-use super::Input;
-use super::summary::{Count, Counts, RiskCount};
+use super::Inputs;
 use crate::cli::json::{ChangedField, Origin, changed_fields};
-use crate::diff::{Difference, Risk};
+use crate::cli::sheet::Csv;
+use crate::diff::{self, Risk, damage};
+use crate::ids::{Offset, Position};
+use crate::model::{FieldChange, ObjectKey, Value};
 use crate::overview::Subject;
 use serde::Serialize;
+use std::io::{self, Write};
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Head {
+pub(super) struct Head<'a> {
     before: Subject,
     after: Subject,
     /// The states are from different clusters, so ids, epochs and addresses are ignored.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     by_name: bool,
+    /// Why the comparison is incomplete. If there is anything here, the exit status is 2.
+    damage: Vec<Damage<'a>>,
 }
 
-impl Head {
-    pub(super) fn of((before, after): &(Input<'_>, Input<'_>)) -> Self {
-        let subject = |input: &Input<'_>| Subject::of(&input.state, input.path);
-        Self { before: subject(before), after: subject(after), by_name: after.is_foreign }
+/// Damaged data, or records that are missing or not understood.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Damage<'a> {
+    #[cfg_attr(test, schemars(extend("enum" = ["before", "after"])))]
+    state: &'static str,
+    /// For `kraftlens explain`.
+    code: &'static str,
+    summary: &'a str,
+    file: Option<String>,
+    position: Option<Position>,
+    offset: Option<Offset>,
+}
+
+impl<'a> Head<'a> {
+    pub(super) fn new(Inputs { before, after, by_name, .. }: &'a Inputs<'_>) -> Self {
+        let damage = [("before", before), ("after", after)].into_iter().flat_map(|(state, input)| {
+            damage(&input.state).map(move |problem| Damage {
+                state,
+                code: problem.code.as_str(),
+                summary: &problem.summary,
+                file: problem.place.file.as_ref().map(|file| file.to_string_lossy().into_owned()),
+                position: problem.place.position,
+                offset: problem.place.offset,
+            })
+        });
+        let [before, after] = [before, after].map(|input| Subject::of(&input.state, input.path));
+        Self { before, after, by_name: *by_name, damage: damage.collect() }
     }
 }
 
@@ -30,21 +59,18 @@ impl Head {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Change<'a> {
-    /// A kind of tables.json.
-    kind: &'static str,
-    /// In the form that other commands accept: `partition:orders-3`.
-    object: String,
+    #[serde(flatten)]
+    key: ObjectKey,
     /// Its path in the tree.
     path: String,
-    #[cfg_attr(test, schemars(extend("enum" = crate::diff::Action::ALL.map(crate::diff::Action::name))))]
+    #[cfg_attr(test, schemars(extend("enum" = diff::Action::ALL.map(diff::Action::name))))]
     action: &'static str,
     /// Its path in the first state, if its id was different.
     #[serde(skip_serializing_if = "Option::is_none")]
     former_path: Option<String>,
     fields: Vec<ChangedField<'a>>,
-    /// With `--risk`: worst first, and empty if none is known.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    risks: Option<Vec<ChangeRisk<'a>>>,
+    /// Worst first, and empty if none is known.
+    risks: Vec<ChangeRisk<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     before: Option<Origin>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -54,7 +80,7 @@ pub(super) struct Change<'a> {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct ChangeRisk<'a> {
-    #[cfg_attr(test, schemars(extend("enum" = crate::diff::Danger::ALL.map(crate::diff::Danger::name))))]
+    #[cfg_attr(test, schemars(extend("enum" = diff::Danger::ALL.map(diff::Danger::name))))]
     danger: &'static str,
     /// Listed in docs/diff.md.
     code: &'static str,
@@ -62,56 +88,128 @@ struct ChangeRisk<'a> {
 }
 
 impl<'a> Change<'a> {
-    pub(super) fn of(
-        inputs: &(Input<'_>, Input<'_>),
-        difference: &'a Difference,
-        risks: Option<&'a [Risk]>,
-        reveal: bool,
-    ) -> Self {
-        let risk = |risk: &'a Risk| ChangeRisk {
-            danger: risk.code.danger().name(),
-            code: risk.code.name(),
-            reason: &risk.reason,
-        };
+    pub(super) fn new(inputs: &Inputs<'_>, diff::Change { difference, risks }: &'a diff::Change, reveal: bool) -> Self {
+        let risk =
+            |Risk { code, reason }: &'a Risk| ChangeRisk { danger: code.danger().name(), code: code.name(), reason };
         Self {
-            kind: difference.kind().name(),
-            object: difference.query(),
+            key: ObjectKey::new(&difference.id, difference.topic.as_deref()),
             path: difference.path(),
             action: difference.action.name(),
             former_path: difference.former.as_ref().map(|former| former.path(None)),
             fields: changed_fields(&difference.fields, reveal),
-            risks: risks.map(|risks| risks.iter().map(risk).collect()),
-            before: difference.before.and_then(|at| Origin::of(inputs.0.state.image(), at)),
-            after: difference.after.and_then(|at| Origin::of(inputs.1.state.image(), at)),
+            risks: risks.iter().map(risk).collect(),
+            before: difference.before.and_then(|at| Origin::of(inputs.before.state.image(), at)),
+            after: difference.after.and_then(|at| Origin::of(inputs.after.state.image(), at)),
         }
     }
+}
+
+pub(super) const CSV_COLUMNS: &[&str] = &[
+    "action",
+    "risk",
+    "riskCode",
+    "kind",
+    "object",
+    "topic",
+    "partition",
+    "node",
+    "resourceType",
+    "resource",
+    "name",
+    "field",
+    "before",
+    "after",
+];
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct CsvRow<'a> {
+    action: &'static str,
+    risk: Option<&'static str>,
+    risk_code: Option<&'static str>,
+    #[serde(flatten)]
+    key: &'a ObjectKey,
+    field: Option<&'a str>,
+    before: Option<Value>,
+    after: Option<Value>,
+}
+
+/// Writes a row for each field that has a value, or a single row if none has.
+pub(super) fn write_csv(change: &diff::Change, reveal: bool, csv: &Csv, out: &mut dyn Write) -> io::Result<()> {
+    let (difference, risk) = (&change.difference, change.risks.first().map(|risk| risk.code));
+    let key = ObjectKey::new(&difference.id, difference.topic.as_deref());
+    let value = |value: &Option<Value>| value.clone().map(|value| if reveal { value.revealed() } else { value });
+    let row = |field: Option<&FieldChange>, out: &mut dyn Write| {
+        let row = CsvRow {
+            action: difference.action.name(),
+            risk: risk.map(|risk| risk.danger().name()),
+            risk_code: risk.map(|risk| risk.name()),
+            key: &key,
+            field: field.map(|field| &*field.name),
+            before: field.and_then(|field| value(&field.before)),
+            after: field.and_then(|field| value(&field.after)),
+        };
+        csv.row(&row, out)
+    };
+    let mut fields = difference.fields.iter().filter(|field| !field.is_nothing());
+    row(fields.next(), out)?;
+    fields.try_for_each(|field| row(Some(field), out))
 }
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(super) struct Totals {
-    /// Null if no difference was found, but a state is incomplete.
+    /// Null if no change was found, but the comparison is incomplete.
     differs: Option<bool>,
     total: u64,
     /// How many of them are in `changes`.
     shown: u64,
+    /// Changes outside `--only` and `--ignore`. They are not in `total`.
+    unselected: u64,
+    /// Differences that `damage` may have caused. They are not in `total`, unless `--untrusted` is given.
+    withheld: u64,
     counts: Vec<Count>,
-    /// With `--risk`: worst first.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    risks: Option<Vec<RiskCount>>,
+    /// Worst first. A change counts once for each of its risks.
+    risks: Vec<RiskCount>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Count {
+    kind: &'static str,
+    action: &'static str,
+    count: u64,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct RiskCount {
+    danger: &'static str,
+    code: &'static str,
+    count: u64,
 }
 
 impl Totals {
-    pub(super) fn of((before, after): &(Input<'_>, Input<'_>), counts: &Counts, most: u64) -> Self {
-        let total = counts.total();
-        let is_complete = [before, after].iter().all(|input| input.state.unapplied().records == 0);
-        let differs = (total > 0 || is_complete).then_some(total > 0);
-        Self { differs, total, shown: total.min(most), counts: counts.all(), risks: counts.risks() }
+    pub(super) fn new(inputs: &Inputs<'_>, totals: &diff::Totals, limit: u64) -> Self {
+        let (total, counts, risks) = (totals.changes, totals.by_kind.iter(), totals.by_risk.iter());
+        Self {
+            differs: (total > 0 || inputs.is_complete()).then_some(total > 0),
+            total,
+            shown: total.min(limit),
+            unselected: totals.unselected,
+            withheld: totals.withheld,
+            counts: counts
+                .map(|((kind, action), &count)| Count { kind: kind.name(), action: action.name(), count })
+                .collect(),
+            risks: risks
+                .map(|(code, &count)| RiskCount { danger: code.danger().name(), code: code.name(), count })
+                .collect(),
+        }
     }
 }
 
 #[cfg(test)]
 #[test]
 fn the_schema_matches_the_types() {
-    crate::cli::schemas::check_stream::<Head, Change<'static>, Totals>("diff", "changes");
+    crate::cli::schemas::check_stream::<Head<'static>, Change<'static>, Totals>("diff", "changes");
 }

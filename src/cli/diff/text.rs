@@ -1,81 +1,199 @@
-//! `diff -v`: a small page per object, so that millions of them can be streamed.
+//! The text of `diff`: one row per change or group of changes, and the totals.
 
-use super::Input;
-use super::summary::Counts;
-use crate::diff::{Danger, Difference, Risk};
+use super::{DiffArgs, Inputs};
+use crate::cli::console::Console;
+use crate::diff::{Action, Change, Danger, SummaryRow, Totals};
 use crate::image::State;
-use crate::page::{Page, Row, Tone, action_words, field_rows, mark};
+use crate::model::Kind;
+use crate::page::{Page, Row, Tone, field_rows, mark, wrapped};
 use crate::source::RecordRef;
-use crate::text::{Thousands, Utc};
+use crate::text::{Clock, PadRight, Thousands, Utc, counted, display_width, escape, escape_sentence};
+use std::io;
+use std::iter::once;
 
-pub(super) struct Text<'a> {
-    pub(super) inputs: &'a (Input<'a>, Input<'a>),
-    pub(super) reveal: bool,
-    pub(super) origins: bool,
-    /// The worst danger of the previous difference; None before the first.
-    pub(super) previous: Option<Option<Danger>>,
+/// The width of the column of subjects is that of the longest, up to this. Longer subjects are not cut.
+const MAX_SUBJECT: usize = 36;
+/// `medium` and a gap.
+const RISK: usize = 8;
+
+/// Prints rows in three columns: the object, the risk, and what happened.
+pub(super) struct Table<'a> {
+    inputs: &'a Inputs<'a>,
+    args: &'a DiffArgs,
+    reveal: bool,
+    subject_width: usize,
+    risk_width: usize,
+    screen: Option<usize>,
+    is_begun: bool,
 }
 
-impl Text<'_> {
-    pub(super) fn difference(&mut self, difference: &Difference, risks: Option<&[Risk]>) -> Page {
-        let (before, after) = self.inputs;
-        let danger = risks.and_then(<[Risk]>::first).map(|risk| risk.code.danger());
-        let previous = self.previous.replace(danger);
-        let mut page = Page::default();
-        if previous.is_none() {
-            page = super::brief::introduction(self.inputs);
-            page.line(format!("--- {}", before.words()), Tone::Heading);
-            page.line(format!("+++ {}", after.words()), Tone::Heading);
+impl<'a> Table<'a> {
+    pub(super) fn new(inputs: &'a Inputs<'a>, args: &'a DiffArgs, reveal: bool, screen: Option<usize>) -> Self {
+        let subject_width = screen.map_or(MAX_SUBJECT, |width| MAX_SUBJECT.min(width / 3));
+        Self { inputs, args, reveal, subject_width, risk_width: RISK, screen, is_begun: false }
+    }
+
+    /// Prints a summary. Returns the number of rows that `--limit` left out, which are those of the lowest risk.
+    pub(super) fn summary(mut self, mut rows: Vec<SummaryRow>, console: &mut Console<'_>) -> io::Result<u64> {
+        let (all, limit) = (rows.len(), usize::try_from(self.args.limit.unwrap_or(u64::MAX)).unwrap_or(usize::MAX));
+        if self.args.risk || all > limit {
+            rows.sort_by_key(|row| (row.risk.is_none(), row.risk));
         }
-        if previous != Some(danger) {
-            page.line("", None);
-            if risks.is_some() {
-                page.line(format!("{} risk", danger.map_or("no known", Danger::name)), danger.map(tone));
+        rows.truncate(limit);
+        let widths = rows.iter().map(|row| display_width(&escape(&row.subject)));
+        self.subject_width = widths.filter(|width| *width <= self.subject_width).max().unwrap_or(0);
+        self.risk_width = if rows.iter().any(|row| row.risk.is_some()) { RISK } else { 0 };
+        rows.iter().try_for_each(|row| self.row(row, console))?;
+        Ok(all.saturating_sub(limit) as u64)
+    }
+
+    pub(super) fn row(&mut self, row: &SummaryRow, console: &mut Console<'_>) -> io::Result<()> {
+        if !std::mem::replace(&mut self.is_begun, true) {
+            console.show(&self.introduction())?;
+        }
+        let (paint, (mark, tone)) = (console.paint, mark(row.action));
+        let subject = format!("{mark} {}  ", PadRight(&escape(&row.subject), self.subject_width));
+        let indent = self.subject_width.saturating_add(4);
+        let mut start = tone.map_or_else(|| subject.clone(), |tone| paint.text(tone, &subject));
+        if self.screen.is_some() && display_width(&subject) > indent {
+            start.push_str(&format!("\n{:indent$}", ""));
+        }
+        let danger = PadRight(row.danger().map_or("", Danger::name), self.risk_width);
+        start.push_str(&paint.text(row.danger().map_or(Tone::Quiet, danger_tone), danger));
+
+        let indent = indent.saturating_add(self.risk_width);
+        let room = self.screen.map_or(usize::MAX, |width| width.saturating_sub(indent));
+        let message = wrapped(&escape_sentence(&row.message), room).join(&format!("\n{:indent$}", ""));
+        writeln!(console.out, "{start}{message}")?;
+        let Some(change) = row.changes.first() else { return Ok(()) };
+        let is_verbose = self.args.verbose > 0;
+        let risks = change.risks.iter().filter(|risk| is_verbose || (self.args.risk && Some(risk.code) == row.risk));
+        for risk in risks {
+            // The reason has the values of one object, which the others in a group may not share.
+            let reason =
+                if row.count == 1 && risk.reason != row.message { format!(": {}", risk.reason) } else { String::new() };
+            for line in wrapped(&escape_sentence(&format!("{}{reason}", risk.code.name())), room) {
+                writeln!(console.out, "{:indent$}{}", "", paint.text(Tone::Quiet, line))?;
             }
         }
-        let (mark, color) = mark(difference.action);
-        let words = format!("{mark} {} {}", difference.words(), action_words(difference.action));
-        page.line(words, color.unwrap_or(Tone::Heading));
-        let risk = |Risk { code, reason }: &Risk| {
-            Row::new("risk", format!("{reason} ({})", code.name())).toned(tone(code.danger()))
-        };
-        let mut rows: Vec<Row> = risks.unwrap_or_default().iter().map(risk).collect();
-        rows.extend(field_rows(Some(&difference.id), &difference.fields, self.reveal));
-        if self.origins {
-            rows.extend(origin("old record", &before.state, difference.before));
-            rows.extend(origin("new record", &after.state, difference.after));
+        if is_verbose { paint.page(&self.details(change), self.screen, console.out) } else { Ok(()) }
+    }
+
+    fn details(&self, Change { difference, .. }: &Change) -> Page {
+        let mut rows = Vec::new();
+        // The message already has the only field of a config, quota or feature.
+        if difference.kind().compared_fields().nth(1).is_some() {
+            rows = field_rows(Some(&difference.id), &difference.fields, self.reveal);
         }
+        if self.args.verbose > 1 {
+            rows.extend(origin("old record", &self.inputs.before.state, difference.before));
+            rows.extend(origin("new record", &self.inputs.after.state, difference.after));
+        }
+        let mut page = Page::default();
         page.rows(rows);
+        page
+    }
+
+    /// What to know before reading the rows.
+    fn introduction(&self) -> Page {
+        let mut page = Page::default();
+        if let Some(caveat) = self.inputs.caveat() {
+            page.line(caveat, Tone::Notice);
+        }
+        if self.inputs.by_name {
+            page.line("Lines with - are only in the first, lines with + only in the second.", None);
+        }
+        if self.args.verbose > 0 {
+            page.line(format!("--- {}", self.inputs.before), Tone::Heading);
+            page.line(format!("+++ {}", self.inputs.after), Tone::Heading);
+        }
+        page.gap();
         page
     }
 }
 
-pub(super) fn totals(counts: &Counts, most: u64) -> Page {
+fn origin(label: &str, state: &State, record: Option<RecordRef>) -> Option<Row> {
+    let origin = state.image().log().origin(record?)?;
+    let file = origin.file.file_name().unwrap_or_default().to_string_lossy();
+    let bound = if origin.in_checkpoint { "at or before " } else { "" };
+    let time = if origin.time.0 >= 0 { format!(", {}", Utc(origin.time)) } else { String::new() };
+    let text =
+        format!("{bound}offset {}, epoch {}{time}, {file} byte {}", origin.offset, origin.epoch, origin.position);
+    Some(Row::new(label, text).toned(Tone::Quiet))
+}
+
+fn danger_tone(danger: Danger) -> Tone {
+    match danger {
+        Danger::High => Tone::Bad,
+        Danger::Medium => Tone::Notice,
+        Danger::Low => Tone::Quiet,
+    }
+}
+
+/// The last lines. `omitted` is the number of rows beyond `--limit`.
+pub(super) fn footer(inputs: &Inputs<'_>, args: &DiffArgs, totals: &Totals, omitted: u64) -> Page {
     let mut page = Page::default();
-    if counts.total() > 0 {
+    let changes = |count| counted(Thousands(count), "change", "changes");
+    if totals.changes > 0 {
         page.line("", None);
-        if let rest @ 1.. = counts.total().saturating_sub(most) {
-            page.line(format!("{} more are not shown", Thousands(rest)), None);
+        if omitted > 0 {
+            page.line(format!("--limit leaves out {}.", counted(Thousands(omitted), "more row", "more rows")), None);
         }
-        page.line(counts.line(), None);
+        let dangers = totals.by_danger.iter().map(|(danger, count)| format!("{} {}", Thousands(*count), danger.name()));
+        let dangers = dangers.collect::<Vec<_>>().join(", ");
+        let risks = if dangers.is_empty() { dangers } else { format!(" Risk: {dangers}.") };
+        let more = if args.verbose > 0 { "" } else { " -v lists each change." };
+        page.line(format!("{}{}.{risks}{more}", changes(totals.changes), span(inputs)), Tone::Quiet);
+    } else {
+        page.line(if inputs.is_complete() { "No differences." } else { "No differences in what could be read." }, None);
+    }
+    if totals.unselected > 0 {
+        page.line(format!("Not selected: {}.", changes(totals.unselected)), Tone::Quiet);
     }
     page
 }
 
-fn origin(label: &str, state: &State, at: Option<RecordRef>) -> Option<Row> {
-    let origin = state.image().log().origin(at?)?;
-    let file = origin.file.file_name().unwrap_or_default().to_string_lossy();
-    let bound = if origin.in_checkpoint { "at or before " } else { "" };
-    let time = if origin.time.0 >= 0 { format!(", {}", Utc(origin.time)) } else { String::new() };
-    let words =
-        format!("{bound}offset {}, epoch {}{time}, {file} byte {}", origin.offset, origin.epoch, origin.position);
-    Some(Row::new(label, words).toned(Tone::Quiet))
+/// ` in 58 offsets, 2026-11-30 06:04:50 to 06:04:57`, or as much of that as is known.
+fn span(inputs: &Inputs<'_>) -> String {
+    const DAY: i64 = 86_400_000;
+    let (from, to) = (inputs.before.state.image().provenance(), inputs.after.state.image().provenance());
+    let offsets = to.offset.0.abs_diff(from.offset.0);
+    let mut span = String::new();
+    if inputs.by_name {
+        return span;
+    }
+    if offsets > 0 && from.offset.0.min(to.offset.0) >= 0 {
+        span = format!(" in {}", counted(Thousands(offsets), "offset", "offsets"));
+    }
+    let (from, to) = (from.time, to.time);
+    span + &match (from.0.min(to.0) >= 0, from.0 / 1000 == to.0 / 1000, from.0 / DAY == to.0 / DAY) {
+        (false, ..) => String::new(),
+        (_, true, _) => format!(", at {}", Clock(to)),
+        (.., true) => format!(", {} to {:#}", Clock(from), Clock(to)),
+        _ => format!(", {} to {}", Clock(from), Clock(to)),
+    }
 }
 
-fn tone(danger: Danger) -> Tone {
-    match danger {
-        Danger::High => Tone::Bad,
-        Danger::Medium => Tone::Notice,
-        Danger::Low => Tone::Heading,
+/// The tables of `--stat`: changes by kind and action, and by risk.
+pub(super) fn statistics(totals: &Totals) -> Page {
+    let mut page = Page::default();
+    if totals.changes == 0 {
+        return page;
     }
+    let actions = || Action::ALL.into_iter().filter(|action| totals.by_kind.keys().any(|(_, own)| own == action));
+    let kinds = Kind::ALL.iter().filter(|kind| totals.by_kind.keys().any(|(own, _)| own == *kind));
+    let row = |kind: &Kind| {
+        let counts = actions().map(|action| totals.by_kind.get(&(*kind, action)).copied().unwrap_or(0));
+        once(kind.plural().to_owned()).chain(counts.map(|count| Thousands(count).to_string())).collect()
+    };
+    let head = once("").chain(actions().map(Action::name)).map(str::to_owned).collect();
+    page.table(once(head).chain(kinds.map(row)).collect());
+    if !totals.by_risk.is_empty() {
+        let risks = totals.by_risk.iter();
+        let rows = risks
+            .map(|(code, count)| vec![code.danger().name().into(), code.name().into(), Thousands(*count).to_string()]);
+        page.gap();
+        page.table(once(["risk", "code", "changes"].map(str::to_owned).to_vec()).chain(rows).collect());
+    }
+    page
 }

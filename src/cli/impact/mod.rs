@@ -8,6 +8,7 @@ use super::console::Console;
 use super::given::server_properties;
 use super::json;
 use super::outcome::{Answer, Outcome, usage};
+use super::sheet::Csv;
 use crate::analysis::EffectiveConfigs;
 use crate::audit;
 use crate::impact::{Gone, NotAPart, Part, Without};
@@ -67,6 +68,10 @@ fn parts(text: &str) -> Result<Parts, NotAPart> {
 enum WhatifFormat {
     Text,
     Json,
+    /// One JSON object per partition that is harmed
+    Jsonl,
+    /// The same rows, for spreadsheets
+    Csv,
 }
 
 pub(crate) fn run(args: &WhatifArgs, common: &Common, console: &mut Console<'_>) -> Answer {
@@ -85,6 +90,11 @@ pub(crate) fn run(args: &WhatifArgs, common: &Common, console: &mut Console<'_>)
     let report = Report { path: &args.path, audit: &audit, is_of_all: args.parts.is_none(), without };
     match args.format {
         WhatifFormat::Json => json::print(&report.document(), console)?,
+        WhatifFormat::Jsonl => report.rows().try_for_each(|row| json::line(&row, console.out))?,
+        WhatifFormat::Csv => {
+            let csv = Csv::new(report::CSV_COLUMNS, console.out)?;
+            report.rows().try_for_each(|row| csv.row(&row, console.out))?;
+        }
         WhatifFormat::Text => console.show(&page::page(&report, common))?,
     }
     let mut outcome = Outcome::of(audit.state.problems());

@@ -5,6 +5,7 @@ use crate::analysis::ConfigSource;
 use crate::audit::Audit;
 use crate::diagnosis::PointInTime;
 use crate::impact::{Chances, Harm, Hit, Part, Without};
+use crate::model::Id;
 use crate::overview::Subject;
 use serde::{Serialize, Serializer};
 use std::path::Path;
@@ -107,6 +108,8 @@ impl Serialize for Hits<'_> {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 struct HitReport<'a> {
+    /// `partition:orders-3`.
+    object: String,
     topic: &'a str,
     partition: i32,
     /// `loss`, `no-leader`, `last-copy` or `under-min-isr`.
@@ -127,6 +130,7 @@ struct HitReport<'a> {
 impl<'a> HitReport<'a> {
     fn of(hit: &Hit<'a>, chances: Chances) -> Self {
         Self {
+            object: Id::Partition(hit.topic.id(), hit.partition.id()).notation(Some(hit.topic.name())),
             topic: hit.topic.name(),
             partition: hit.partition.id(),
             harm: match hit.harm {
@@ -177,7 +181,27 @@ impl<'a> AnswerReport<'a> {
     }
 }
 
+/// A line of `-o jsonl` or `-o csv`.
+#[derive(Serialize)]
+struct Row<'a> {
+    without: Vec<String>,
+    #[serde(flatten)]
+    partition: HitReport<'a>,
+}
+
+pub(super) const CSV_COLUMNS: &[&str] =
+    &["without", "object", "topic", "partition", "harm", "leaderBefore", "leader", "isr", "minIsr"];
+
 impl Report<'_> {
+    pub(super) fn rows(&self) -> impl Iterator<Item = impl Serialize> {
+        self.without.iter().flat_map(|(parts, without)| {
+            without.hits.iter().map(|hit| Row {
+                without: parts.iter().map(ToString::to_string).collect(),
+                partition: HitReport::of(hit, without.chances(hit.topic, hit.partition)),
+            })
+        })
+    }
+
     pub(super) fn document(&self) -> Document<'_> {
         let shutdown = self.audit.shutdown.as_ref();
         Document {

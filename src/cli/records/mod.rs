@@ -1,5 +1,6 @@
 //! `records`: batches and records, one by one.
 
+mod csv;
 mod dump_log;
 mod follow;
 mod jsonl;
@@ -80,6 +81,8 @@ enum Format {
     Text,
     /// One JSON object per batch, record and problem
     Jsonl,
+    /// One row per record, for spreadsheets
+    Csv,
     /// The lines of kafka-dump-log 4.4.0 --cluster-metadata-decoder
     DumpLog,
 }
@@ -122,14 +125,18 @@ pub(crate) fn run(args: &RecordsArgs, common: &Common, console: &mut Console<'_>
     say_what_is_read(&log, &files, console)?;
     let transactions = match args.format {
         Format::DumpLog => Transactions::default(),
-        Format::Text | Format::Jsonl => Transactions::of(&log),
+        Format::Text | Format::Jsonl | Format::Csv => Transactions::of(&log),
     };
     let (paint, terminal, reveal) = (console.paint, console.terminal, common.reveal);
     let form: Box<dyn Form> = match args.format {
         Format::Text => Box::new(text::Text::new(paint, reveal, args.noops || args.raw, args.raw)),
         Format::Jsonl => Box::new(jsonl::JsonLines::new(reveal, args.raw)),
-        Format::DumpLog if args.raw => {
+        Format::DumpLog | Format::Csv if args.raw => {
             return Err(usage("--raw works only with -o text and -o jsonl"));
+        }
+        Format::Csv => {
+            writeln!(console.out, "{}", csv::HEADER)?;
+            Box::new(csv::Rows { reveal })
         }
         Format::DumpLog => Box::new(dump_log::DumpLog::new(reveal, terminal)),
     };

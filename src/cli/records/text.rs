@@ -126,8 +126,6 @@ impl Form for Text {
         Box::new(Self::new(self.paint, self.reveal, self.noops, self.raw))
     }
 
-    fn file(&mut self, _: &LogFile, _: &mut String) {}
-
     fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {
         self.end_batch(out);
         let line = self.batch_line(batch);

@@ -28,9 +28,9 @@ pub(super) trait Form: Sync {
     /// A copy with which other threads format metadata records while this one prints.
     fn fork(&self) -> Box<dyn Form>;
     /// Called at the start of a file.
-    fn file(&mut self, file: &LogFile, out: &mut String);
+    fn file(&mut self, _: &LogFile, _: &mut String) {}
     /// Called at the start of a batch that is shown.
-    fn batch(&mut self, batch: &Batch<'_>, out: &mut String);
+    fn batch(&mut self, _: &Batch<'_>, _: &mut String) {}
     /// Formats a record. Called from many threads, so it must not depend on the previous record.
     fn record(&self, step: &Step<'_, '_>, repeats: &mut Repeats, out: &mut String);
     /// Whether a record is folded into a count instead of getting its own line.
@@ -42,11 +42,11 @@ pub(super) trait Form: Sync {
     /// Called before a run of record lines.
     fn before_lines(&mut self, _: &mut String) {}
     /// Called for an unreadable record, or records that do not match the batch header.
-    fn fault(&mut self, batch: &Batch<'_>, fault: &RecordFault, out: &mut String);
+    fn fault(&mut self, _: &Batch<'_>, _: &RecordFault, _: &mut String) {}
     /// Called for a byte-level problem, at its position between batches.
-    fn problem(&mut self, problem: &Problem, out: &mut String);
+    fn problem(&mut self, _: &Problem, _: &mut String) {}
     /// Called at the end of a file, with the bytes after its last batch.
-    fn file_end(&mut self, file: &LogFile, tail: &[u8], out: &mut String);
+    fn file_end(&mut self, _: &LogFile, _tail: &[u8], _: &mut String) {}
     /// Called when the followed log is truncated or replaced, which invalidates the output from that offset on.
     fn parted(&mut self, parted: &Diverged, out: &mut String);
     /// Called after the last item.

@@ -1,9 +1,10 @@
 //! Dynamic configs and quotas.
 
-use super::{Difference, Part, Restore, Step, Tool};
+use super::{Command, Difference, FILE, Part, Restore, Step};
 use crate::image::{Entity, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{Scope, config as defined};
+use crate::kafka::tools::{AdminCommand, ConfigChange};
 use crate::model::Value;
 use crate::text::JavaDouble;
 use std::collections::BTreeMap;
@@ -109,36 +110,19 @@ fn target(resource: &Resource) -> Option<Target> {
 }
 
 pub(super) fn alter(target: &[(&'static str, Option<String>)], Keys { set, delete, expires_data }: &Keys) -> Step {
-    let mut tool = Tool::new("kafka-configs.sh").cluster().word("--alter");
-    for (kind, name) in target {
-        tool = tool.option("--entity-type", kind);
-        tool = match name {
-            Some(name) => tool.option("--entity-name", name),
-            None => tool.word("--entity-default"),
-        };
-    }
-    if !set.is_empty() {
-        tool = if set.values().all(|value| is_plain(value)) {
-            let pairs: Vec<String> = set
-                .iter()
-                .map(
-                    |(key, value)| {
-                        if value.contains(',') { format!("{key}=[{value}]") } else { format!("{key}={value}") }
-                    },
-                )
-                .collect();
-            tool.option("--add-config", &pairs.join(","))
-        } else {
-            tool.file("--add-config-file", "configs.properties", properties(set))
-        };
-    }
-    if !delete.is_empty() {
-        tool = tool.option("--delete-config", &delete.join(","));
-    }
-    if *expires_data || !delete.is_empty() {
-        tool = tool.destroys();
-    }
-    tool.run()
+    let file = (!set.values().all(|value| is_plain(value))).then(|| properties(set));
+    let change = ConfigChange {
+        entity: target.to_vec(),
+        set: set.iter().filter(|_| file.is_none()).map(|(key, value)| (key.to_string(), value.clone())).collect(),
+        set_file: file.as_ref().map(|_| FILE.to_owned()),
+        delete: delete.iter().map(ToString::to_string).collect(),
+        to_controllers: false,
+    };
+    Step::Run(Command {
+        admin: AdminCommand::AlterConfigs(change),
+        file,
+        destroys: *expires_data || !delete.is_empty(),
+    })
 }
 
 /// Whether `--add-config` preserves a value. It splits at commas and equals signs, strips brackets and trims

@@ -1,8 +1,8 @@
 //! Generates the admin commands that revert a cluster from the second state to the first, and lists what cannot be
 //! restored.
 //!
-//! Commands target Kafka 4.4's tools and are argument lists that the caller must quote. Anything a tool cannot accept,
-//! such as a name it would misparse, becomes a note rather than a guess.
+//! Commands target Kafka 4.4's tools. Anything a tool cannot accept, such as a name it would misparse, becomes a note
+//! rather than a guess.
 
 mod configs;
 mod nodes;
@@ -11,29 +11,39 @@ mod topics;
 
 use super::{Action, Difference};
 use crate::image::{Image, State};
+use crate::kafka::tools::{AdminCommand, Endpoints};
 use crate::model::{Id, Value};
-use crate::text::{escape, named};
+use crate::text::{escape, named, shell_word};
 use configs::{Keys, Target};
 use std::collections::BTreeMap;
 use topics::Topics;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Arg {
-    /// A placeholder for the connection options.
-    Cluster,
-    /// An unquoted argument.
-    Word(String),
-    /// A file name, and the content the file must have.
-    File(&'static str, String),
-}
+/// The shell word by which a command names its file. The script must set the variable.
+pub const FILE: &str = "\"$file\"";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command {
-    /// The name of the Kafka script.
-    pub tool: &'static str,
-    pub args: Vec<Arg>,
+    pub admin: AdminCommand,
+    /// What the [`FILE`] must contain, if the command reads one.
+    pub file: Option<String>,
     /// Whether it deletes data or an identity that cannot be recovered.
     pub destroys: bool,
+}
+
+impl Command {
+    /// The command for bash, with `"$@"` in place of the connection options.
+    pub fn to_shell(&self) -> String {
+        const CONNECTION: &str = "\"$@\"";
+        let argv = self.admin.argv(&[CONNECTION]);
+        // A name may look like a placeholder, but it follows the connection and precedes the file.
+        let connection = argv.iter().position(|word| word == CONNECTION);
+        let file = self.file.as_ref().and_then(|_| argv.iter().rposition(|word| word == FILE));
+        let words = argv.iter().enumerate();
+        let words = words.map(
+            |(index, word)| if [connection, file].contains(&Some(index)) { word.into() } else { shell_word(word) },
+        );
+        words.collect::<Vec<_>>().join(" ")
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,6 +51,20 @@ pub enum Step {
     Run(Command),
     /// A note for the operator: the object's path and a message.
     Note(String, String),
+}
+
+impl Step {
+    fn run(admin: AdminCommand) -> Self {
+        Self::Run(Command { admin, file: None, destroys: false })
+    }
+
+    fn run_with_file(admin: AdminCommand, content: String) -> Self {
+        Self::Run(Command { admin, file: Some(content), destroys: false })
+    }
+
+    fn destroy(admin: AdminCommand) -> Self {
+        Self::Run(Command { admin, file: None, destroys: true })
+    }
 }
 
 named! {
@@ -57,7 +81,7 @@ named! {
         NewAcls = "ACLs to remove",
         Credentials = "credentials",
         Replicas = "replicas to move back",
-        Leaders = "who led",
+        Leaders = "leaders to elect",
         Voters = "voters",
         NewNodes = "nodes that were not there",
         LoweredFeatures = "feature levels to lower",
@@ -140,18 +164,18 @@ impl<'a> Restore<'a> {
 
 /// Replaces a command with a note if it contains NUL, which program arguments cannot.
 fn without_nul(step: &mut Step) {
-    if let Step::Run(command) = step {
-        let words = command.args.iter().filter_map(|arg| match arg {
-            Arg::Word(word) => Some(word.as_str()),
-            _ => None,
-        });
-        if words.clone().any(|word| word.contains('\0')) {
-            // Someone may paste it all the same. The NUL stays escaped, or bash would cut the name short.
-            let quoted: Vec<_> = words.map(|word| crate::text::shell_word(&escape(word)).into_owned()).collect();
-            let line = format!("{} {}", command.tool, quoted.join(" "));
-            *step = Step::Note(line, "a command argument cannot contain NUL".to_owned());
-        }
+    let Step::Run(command) = step else { return };
+    let argv = command.admin.argv(&[]);
+    if argv.iter().any(|word| word.contains('\0')) {
+        // Someone may paste it all the same. The NUL stays escaped, or bash would cut the name short.
+        let quoted: Vec<_> = argv.iter().map(|word| shell_word(&escape(word)).into_owned()).collect();
+        *step = Step::Note(quoted.join(" "), "a command argument cannot contain NUL".to_owned());
     }
+}
+
+/// A command for a note, which the operator runs by hand.
+fn by_hand(admin: &AdminCommand) -> String {
+    admin.command(&Endpoints::default()).to_string()
 }
 
 /// Describes the previous field values: `rack was a; features.x was 0-2`.
@@ -162,43 +186,4 @@ fn former(difference: &Difference, is_wanted: impl Fn(&str) -> bool) -> String {
         format!("{} was {had}", field.name)
     });
     was.collect::<Vec<_>>().join("; ")
-}
-
-/// A command builder.
-struct Tool(Command);
-
-impl Tool {
-    fn new(tool: &'static str) -> Self {
-        Self(Command { tool, args: Vec::new(), destroys: false })
-    }
-
-    fn cluster(mut self) -> Self {
-        self.0.args.push(Arg::Cluster);
-        self
-    }
-
-    fn word(mut self, word: impl Into<String>) -> Self {
-        self.0.args.push(Arg::Word(word.into()));
-        self
-    }
-
-    /// Adds an option. A value that starts with `-` is joined with `=` so that it is not parsed as an option.
-    fn option(self, name: &str, value: &str) -> Self {
-        if value.starts_with('-') { self.word(format!("{name}={value}")) } else { self.word(name).word(value) }
-    }
-
-    fn file(mut self, option: &str, name: &'static str, text: String) -> Self {
-        self.0.args.push(Arg::Word(option.to_owned()));
-        self.0.args.push(Arg::File(name, text));
-        self
-    }
-
-    fn destroys(mut self) -> Self {
-        self.0.destroys = true;
-        self
-    }
-
-    fn run(self) -> Step {
-        Step::Run(self.0)
-    }
 }

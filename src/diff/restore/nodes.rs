@@ -1,9 +1,11 @@
 //! Restore steps for feature levels, brokers, controllers, voters and static configs.
 
-use super::{Difference, Part, Restore, Step, Tool, former};
+use super::{Difference, Part, Restore, Step, by_hand, former};
 use crate::diff::Action;
+use crate::ids::NodeId;
 use crate::image::KRAFT_VERSION;
 use crate::kafka::levels::{CONTROLLERS_UNREGISTER, LevelText, METADATA_VERSION, downgrade_blocker};
+use crate::kafka::tools::{AdminCommand, FeatureUpdate};
 use crate::model::Value;
 
 fn level(value: &Option<Value>) -> i16 {
@@ -17,14 +19,12 @@ impl Restore<'_> {
             return;
         };
         let (had, has) = (level(&field.before), level(&field.after));
-        let tool = |how: &str| {
-            Tool::new("kafka-features.sh").cluster().word(how).option("--feature", &format!("{name}={had}"))
-        };
+        let update = |direction| Step::run(AdminCommand::UpdateFeatures(direction, vec![(name.to_owned(), had)]));
         // Kafka: FeatureCommand splits at the equals sign.
         if name.contains('=') || name.is_empty() {
             self.note(Part::Lost, difference, "Kafka's tools do not accept this name");
         } else if had > has {
-            self.step(Part::RaisedFeatures, tool("upgrade").run());
+            self.step(Part::RaisedFeatures, update(FeatureUpdate::Upgrade));
         } else if name == KRAFT_VERSION {
             self.note(Part::Lost, difference, format!("level {had}: kraft.version cannot be downgraded"));
         } else if name == METADATA_VERSION
@@ -40,7 +40,7 @@ impl Restore<'_> {
                 ),
             );
         } else {
-            self.step(Part::LoweredFeatures, tool("downgrade").run());
+            self.step(Part::LoweredFeatures, update(FeatureUpdate::SafeDowngrade));
         }
     }
 
@@ -52,7 +52,7 @@ impl Restore<'_> {
                     difference,
                     "it is new: move its replicas away and stop it before you unregister it",
                 );
-                self.step(Part::NewNodes, unregister("unregister", id));
+                self.step(Part::NewNodes, Step::destroy(AdminCommand::UnregisterBroker(NodeId(id))));
             }
             Action::Removed => self.note(Part::Nodes, difference, "start it, and it registers itself"),
             _ => {
@@ -88,7 +88,7 @@ impl Restore<'_> {
                 // Levels are raised before this step, and lowered after it.
                 let levels = [self.before, self.after].map(|image| image.features().metadata_version());
                 if levels.into_iter().flatten().any(|(level, _)| level >= CONTROLLERS_UNREGISTER) {
-                    self.step(Part::NewNodes, unregister("unregister-controller", id));
+                    self.step(Part::NewNodes, Step::destroy(AdminCommand::UnregisterController(NodeId(id))));
                 }
             }
             Action::Removed => self.note(Part::Nodes, difference, "start it, and it registers itself"),
@@ -96,11 +96,12 @@ impl Restore<'_> {
                 if difference.became("decommissioned") {
                     self.note(Part::Nodes, difference, "it was decommissioned: start it, and it registers itself");
                 } else if difference.field("decommissioned").is_some() {
-                    let words = format!(
-                        "it was decommissioned before: kafka-cluster.sh decommission-controller --controller-id {id}, \
-                         on patched Kafka"
+                    let command = by_hand(&AdminCommand::DecommissionController(NodeId(id)));
+                    self.note(
+                        Part::Nodes,
+                        difference,
+                        format!("it was decommissioned before; on patched Kafka run {command}"),
                     );
-                    self.note(Part::Nodes, difference, words);
                 }
                 self.of_file(difference);
             }
@@ -108,32 +109,14 @@ impl Restore<'_> {
     }
 
     pub(super) fn voter(&mut self, difference: &Difference, id: i32) {
-        let directory = |value: &Option<Value>| match value {
-            Some(Value::Uuid(id)) => id.to_string(),
-            _ => String::new(),
-        };
-        let remove = |directory: &str| {
-            Tool::new("kafka-metadata-quorum.sh")
-                .cluster()
-                .word("remove-controller")
-                .option("--controller-id", &id.to_string())
-                .option("--controller-directory-id", directory)
-                .destroys()
-                .run()
-        };
-        match (difference.action, difference.field("directoryId")) {
-            (Action::Added, Some(field)) => {
-                self.step(Part::Voters, remove(&directory(&field.after)));
+        match (difference.action, difference.field("directoryId").and_then(|field| field.after.as_ref())) {
+            (Action::Added, Some(Value::Uuid(directory))) => {
+                self.step(Part::Voters, Step::destroy(AdminCommand::RemoveController(NodeId(id), *directory)));
             }
-            (Action::Removed, Some(field)) => self.note(
-                Part::Voters,
-                difference,
-                format!(
-                    "it was a voter, with directory {}: on that node run kafka-metadata-quorum.sh \
-                     add-controller with its server.properties",
-                    directory(&field.before)
-                ),
-            ),
+            (Action::Removed, _) => {
+                let command = by_hand(&AdminCommand::AddController);
+                self.note(Part::Voters, difference, format!("it was a voter; on that node run {command}"));
+            }
             _ => {
                 let former = former(difference, |_| true);
                 self.note(Part::Voters, difference, format!("set by its configuration and disk: {former}"));
@@ -152,8 +135,4 @@ impl Restore<'_> {
         };
         self.note(Part::Nodes, difference, words);
     }
-}
-
-fn unregister(how: &str, id: i32) -> Step {
-    Tool::new("kafka-cluster.sh").word(how).cluster().option("--id", &id.to_string()).destroys().run()
 }

@@ -1,9 +1,10 @@
 //! ACLs, SCRAM credentials, delegation tokens.
 
-use super::{Difference, Part, Restore, Step, Tool};
+use super::{Difference, Part, Restore, Step};
 use crate::diff::Action;
 use crate::image::Image;
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType, ScramMechanism};
+use crate::kafka::tools::{AclBinding, AdminCommand, ConfigChange};
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 
@@ -15,10 +16,14 @@ impl Restore<'_> {
         let had = difference.before.filter(|_| difference.action != Action::Added);
         let has = difference.after.filter(|_| difference.action != Action::Removed);
         if let Some(at) = had {
-            self.rule(Part::Acls, difference, acl(self.before, at, "--add"));
+            self.rule(Part::Acls, difference, acl(self.before, at).map(|acl| Step::run(AdminCommand::AddAcl(acl))));
         }
         if let Some(at) = has {
-            self.rule(Part::NewAcls, difference, acl(self.after, at, "--remove"));
+            self.rule(
+                Part::NewAcls,
+                difference,
+                acl(self.after, at).map(|acl| Step::destroy(AdminCommand::RemoveAcl(acl))),
+            );
         }
     }
 
@@ -36,40 +41,28 @@ impl Restore<'_> {
         };
         let (add, blank) = (difference.action == Action::Added, user.is_empty());
         if add && !blank {
-            self.step(
-                Part::Credentials,
-                Tool::new("kafka-configs.sh")
-                    .cluster()
-                    .word("--alter")
-                    .option("--entity-type", "users")
-                    .option("--entity-name", user)
-                    .option("--delete-config", name)
-                    .destroys()
-                    .run(),
-            );
+            let delete = ConfigChange::delete("users", Some(user), name);
+            self.step(Part::Credentials, Step::destroy(AdminCommand::AlterConfigs(delete)));
         } else {
             self.note(
                 Part::Lost,
                 difference,
-                "the password, of which the log has only a hash; set it again with kafka-configs.sh --alter \
-                 --entity-type users",
+                "the password, of which the log has only a hash; set it again with kafka-configs.sh",
             );
         }
     }
 
     pub(super) fn token(&mut self, difference: &Difference) {
         let words = match difference.action {
-            Action::Added => {
-                "a new token: kafka-delegation-tokens.sh --expire needs its HMAC, which the log does not have"
-            }
-            _ => "the token: kafka-delegation-tokens.sh --create creates a new one",
+            Action::Added => "a new token: expiring it needs its HMAC, which the log does not have",
+            _ => "the token: create a new one with kafka-delegation-tokens.sh",
         };
         self.note(Part::Lost, difference, words);
     }
 }
 
-/// The command that adds or removes an ACL, or why there is none.
-fn acl(image: &Image, at: RecordRef, how: &str) -> Result<Step, &'static str> {
+/// An ACL as the tool takes it, or why it does not.
+fn acl(image: &Image, at: RecordRef) -> Result<AclBinding, &'static str> {
     const UNREADABLE: &str = "an ACL that cannot be read";
     let Some(MetadataRecord::AccessControlEntry(rule)) = image.records().read(at) else {
         return Err(UNREADABLE);
@@ -80,14 +73,14 @@ fn acl(image: &Image, at: RecordRef, how: &str) -> Result<Step, &'static str> {
     let operation = AclOperation(rule.operation);
     let operation =
         operation_name(kind, operation).ok_or("Kafka 4.4 does not support this operation on this resource type")?;
-    let pattern = match AclPatternType(rule.pattern_type) {
-        AclPatternType::LITERAL => "literal",
-        AclPatternType::PREFIXED => "prefixed",
+    let is_prefixed = match AclPatternType(rule.pattern_type) {
+        AclPatternType::LITERAL => false,
+        AclPatternType::PREFIXED => true,
         _ => return Err("Kafka's tools accept only literal and prefixed patterns"),
     };
-    let (who, from) = match AclPermissionType(rule.permission_type) {
-        AclPermissionType::ALLOW => ("--allow-principal", "--allow-host"),
-        AclPermissionType::DENY => ("--deny-principal", "--deny-host"),
+    let allows = match AclPermissionType(rule.permission_type) {
+        AclPermissionType::ALLOW => true,
+        AclPermissionType::DENY => false,
         _ => return Err("it neither allows nor denies"),
     };
     // Kafka: AclCommand trims whitespace, and a principal is TYPE:NAME.
@@ -98,24 +91,16 @@ fn acl(image: &Image, at: RecordRef, how: &str) -> Result<Step, &'static str> {
     if matches!(principal.split_once(':'), None | Some(("", _))) {
         return Err("Kafka's tools need a principal of the form TYPE:NAME");
     }
-    let tool = Tool::new("kafka-acls.sh").cluster().word(how);
-    let tool = match kind {
-        AclResourceType::TOPIC => tool.option("--topic", &resource),
-        AclResourceType::GROUP => tool.option("--group", &resource),
-        AclResourceType::CLUSTER if resource == "kafka-cluster" => tool.word("--cluster"),
-        AclResourceType::TRANSACTIONAL_ID => tool.option("--transactional-id", &resource),
-        AclResourceType::DELEGATION_TOKEN => tool.option("--delegation-token", &resource),
-        AclResourceType::USER => tool.option("--user-principal", &resource),
+    let resource = match kind {
+        AclResourceType::TOPIC => ("--topic", Some(resource)),
+        AclResourceType::GROUP => ("--group", Some(resource)),
+        AclResourceType::CLUSTER if resource == "kafka-cluster" => ("--cluster", None),
+        AclResourceType::TRANSACTIONAL_ID => ("--transactional-id", Some(resource)),
+        AclResourceType::DELEGATION_TOKEN => ("--delegation-token", Some(resource)),
+        AclResourceType::USER => ("--user-principal", Some(resource)),
         _ => return Err("Kafka's tools do not support this resource type"),
     };
-    let tool = if how == "--remove" { tool.destroys() } else { tool };
-    Ok(tool
-        .option("--resource-pattern-type", pattern)
-        .option(who, &principal)
-        .option(from, &host)
-        .option("--operation", operation)
-        .word("--force")
-        .run())
+    Ok(AclBinding { resource, is_prefixed, allows, principal, host, operation })
 }
 
 /// The name Kafka's tools use for an operation, or `None` if the resource type does not support it.

@@ -1,9 +1,10 @@
 //! Restore steps for topics, partitions, replica assignments and leaders.
 
-use super::{Difference, Part, Restore, Step, Tool};
+use super::{Difference, FILE, Part, Restore, Step};
 use crate::diff::Action;
 use crate::ids::Uuid;
 use crate::image::{Image, Partition, Topic};
+use crate::kafka::tools::{AdminCommand, TopicLayout};
 use crate::model::Id;
 use crate::text::{Thousands, counted};
 use std::collections::{BTreeMap, BTreeSet};
@@ -105,8 +106,7 @@ impl Topics {
                     let words = "an internal topic that the brokers have created since, and that clients depend on";
                     step(Part::Lost, note(words.to_owned()));
                 } else if change.own {
-                    let tool = Tool::new("kafka-topics.sh").cluster().word("--delete");
-                    step(Part::NewTopics, tool.option("--topic", &pattern(&name)).destroys().run());
+                    step(Part::NewTopics, Step::destroy(AdminCommand::DeleteTopic(name.clone())));
                 }
                 continue;
             };
@@ -133,7 +133,9 @@ impl Topics {
             assigned.extend(&change.moved);
             for partition in old.partitions() {
                 if assigned.contains(&partition.id()) {
-                    moved.push((name.clone(), partition.id(), target(before, partition)));
+                    // A legal name needs no escaping in JSON.
+                    let (number, replicas) = (partition.id(), serde_json::Value::from(target(before, partition)));
+                    moved.push(format!("{{\"topic\":\"{name}\",\"partition\":{number},\"replicas\":{replicas}}}"));
                 }
                 if change.lead.contains(&partition.id()) {
                     let now = now.and_then(|topic| topic.partition(partition.id()));
@@ -149,11 +151,14 @@ impl Topics {
             }
         }
         if !moved.is_empty() {
-            step(Part::Replicas, reassign(&moved));
+            let file = format!("{{\"version\":1,\"partitions\":[\n{}\n]}}\n", moved.join(",\n"));
+            step(Part::Replicas, Step::run_with_file(AdminCommand::Reassign(FILE.to_owned()), file));
         }
         if !lead.is_empty() {
-            let tool = Tool::new("kafka-leader-election.sh").cluster().option("--election-type", "preferred");
-            step(Part::Leaders, tool.file("--path-to-json-file", "leaders.json", leaders(&lead)).run());
+            let partitions =
+                lead.iter().map(|(topic, number)| format!("{{\"topic\":\"{topic}\",\"partition\":{number}}}"));
+            let file = format!("{{\"partitions\":[\n{}\n]}}\n", partitions.collect::<Vec<_>>().join(",\n"));
+            step(Part::Leaders, Step::run_with_file(AdminCommand::ElectPreferred(FILE.to_owned()), file));
         }
         if self.follow > 0 {
             let count = Thousands(self.follow);
@@ -168,12 +173,6 @@ fn is_legal(name: &str) -> bool {
     !matches!(name, "" | "." | "..")
         && name.len() <= 249
         && name.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-'))
-}
-
-/// A regular expression that matches only this legal topic name.
-// Kafka: TopicCommand treats --topic as a regular expression, except with --create.
-fn pattern(name: &str) -> String {
-    name.replace('.', "[.]")
 }
 
 /// The replicas of a partition, excluding those that a reassignment is removing.
@@ -220,48 +219,16 @@ fn argument(all: &[Vec<i32>], assigned: &mut BTreeSet<i32>) -> Option<String> {
 /// The command that creates a topic or its missing partitions, or `None` if no tool can.
 fn create(image: &Image, topic: &Topic, is_gone: bool, assigned: &mut BTreeSet<i32>) -> Option<Step> {
     let all = assignment(image, topic)?;
-    let tool = Tool::new("kafka-topics.sh").cluster();
-    let count = all.len().to_string();
-    let tool = match is_gone {
-        true => tool.word("--create").option("--topic", topic.name()),
-        false => tool.word("--alter").option("--topic", &pattern(topic.name())).option("--partitions", &count),
-    };
-    // Kafka: when adding partitions, the tool skips the entries of existing ones in this list.
-    Some(match argument(&all, assigned) {
-        Some(text) => tool.option("--replica-assignment", &text).run(),
-        None if is_gone => {
-            let least = all.iter().map(Vec::len).min().unwrap_or(1);
-            tool.option("--partitions", &count).option("--replication-factor", &least.to_string()).run()
-        }
-        None => tool.run(),
-    })
-}
-
-type Moved = (String, i32, Vec<i32>);
-
-fn reassign(moved: &[Moved]) -> Step {
-    let mut text = String::from("{\"version\":1,\"partitions\":[");
-    for (n, (topic, partition, replicas)) in moved.iter().enumerate() {
-        let joint = if n > 0 { ",\n" } else { "\n" };
-        let topic = serde_json::Value::from(topic.as_str());
-        let replicas = serde_json::Value::from(replicas.as_slice());
-        let _ = write!(text, "{joint}{{\"topic\":{topic},\"partition\":{partition},\"replicas\":{replicas}}}");
-    }
-    text.push_str("\n]}\n");
-    // Kafka: without --additional the tool refuses while any reassignment is under way.
-    let tool = Tool::new("kafka-reassign-partitions.sh").cluster().word("--execute").word("--additional");
-    tool.file("--reassignment-json-file", "replicas.json", text).run()
-}
-
-fn leaders(lead: &[(String, i32)]) -> String {
-    let mut text = String::from("{\"partitions\":[");
-    for (n, (topic, partition)) in lead.iter().enumerate() {
-        let joint = if n > 0 { ",\n" } else { "\n" };
-        let topic = serde_json::Value::from(topic.as_str());
-        let _ = write!(text, "{joint}{{\"topic\":{topic},\"partition\":{partition}}}");
-    }
-    text.push_str("\n]}\n");
-    text
+    let (topic, partitions, assignment) = (topic.name().to_string(), all.len(), argument(&all, assigned));
+    Some(Step::run(if is_gone {
+        let replicas = all.iter().map(Vec::len).min().unwrap_or(1);
+        AdminCommand::CreateTopic(
+            topic,
+            assignment.map_or(TopicLayout::Counts { partitions, replicas }, TopicLayout::Assignment),
+        )
+    } else {
+        AdminCommand::AddPartitions { topic, partitions, assignment }
+    }))
 }
 
 /// Checks whether a preferred leader election restores the old leader. The error is the reason it does not, or `None`

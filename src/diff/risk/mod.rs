@@ -14,8 +14,8 @@ use super::{Action, Difference};
 use crate::analysis::MinIsr;
 use crate::image::{Image, State};
 use crate::model::{Id, Value};
-use std::cell::OnceCell;
 use std::collections::HashMap;
+use std::sync::OnceLock;
 
 /// A risk of one difference.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,9 +30,9 @@ pub struct Risk {
 pub struct Risks<'a> {
     before: &'a Image,
     after: &'a Image,
-    min_isr_before: OnceCell<MinIsr<'a>>,
-    min_isr_after: OnceCell<MinIsr<'a>>,
-    replicas_after: OnceCell<HashMap<i32, u64>>,
+    min_isr_before: OnceLock<MinIsr<'a>>,
+    min_isr_after: OnceLock<MinIsr<'a>>,
+    replicas_after: OnceLock<HashMap<i32, u64>>,
 }
 
 impl<'a> Risks<'a> {
@@ -40,9 +40,9 @@ impl<'a> Risks<'a> {
         Self {
             before: before.image(),
             after: after.image(),
-            min_isr_before: OnceCell::new(),
-            min_isr_after: OnceCell::new(),
-            replicas_after: OnceCell::new(),
+            min_isr_before: OnceLock::new(),
+            min_isr_after: OnceLock::new(),
+            replicas_after: OnceLock::new(),
         }
     }
 

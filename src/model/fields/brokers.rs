@@ -2,7 +2,7 @@
 
 use super::topics::Directory;
 use super::{Field, Type as T};
-use crate::analysis::{ControllerLife, RangeForm, Since};
+use crate::analysis::{ControllerLife, ControllerState, RangeForm, Since};
 use crate::ids::NodeId;
 use crate::image::METADATA_VERSION;
 use crate::kafka::{levels, marks};
@@ -49,12 +49,15 @@ const VERSION_MAX: Field = Field::new("metadataVersionMax", T::Number, "level", 
 pub(in crate::model) static BROKER: &[Field] = &[
     Field::new("id", T::Number, "broker id", "its node.id").usual().identity().read(id),
     // Kafka: BrokerRegistrationState: fenced takes precedence over controlled shutdown.
-    Field::new("status", T::Text, "", "active, fenced, or in controlled shutdown").usual().follow(|o, to| {
-        let Part::Broker(broker) = o.part() else {
-            return to.null();
-        };
-        to.put(broker.standing().words());
-    }),
+    Field::new("status", T::Text, "", "active, fenced, or in controlled shutdown")
+        .one_of(|| vec!["active", "fenced", "in controlled shutdown"])
+        .usual()
+        .follow(|o, to| {
+            let Part::Broker(broker) = o.part() else {
+                return to.null();
+            };
+            to.put(broker.standing().words());
+        }),
     Field::new("fenced", T::Bool, "", "fenced: cannot lead partitions or serve clients")
         .read(|o, to| to.put(o.broker().map(|b| b.broker.fenced))),
     Field::new("inControlledShutdown", T::Bool, "", "controlled shutdown in progress")
@@ -128,6 +131,7 @@ pub(in crate::model) static BROKER: &[Field] = &[
 pub(in crate::model) static CONTROLLER: &[Field] = &[
     Field::new("id", T::Number, "controller id", "its node.id").usual().identity().read(id),
     Field::new("state", T::Text, "", "leader, voter, not a voter, decommissioned; registered if voters are unknown")
+        .one_of(|| ControllerState::ALL.map(ControllerState::name).into())
         .usual()
         .derive(|o, d, to| to.put(life(o, d).map(|life| life.state.name()))),
     Field::new("since", T::Time, "", "when it entered that state; null if that was before the log begins")
@@ -152,6 +156,7 @@ pub(in crate::model) static CONTROLLER: &[Field] = &[
     Field::new("decommissionedBy", T::Number, "controller id", "the leader that wrote it")
         .derive(|o, d, to| to.put(decommissioned(o, d).and_then(|since| d.node_history().leader_at(since)))),
     Field::new("decommissionedRanges", T::Text, "", "feature ranges in that registration: kept, permissive or none")
+        .one_of(|| RangeForm::ALL.map(RangeForm::name).into())
         .follow(|o, to| match o.record().filter(|_| controller(o).is_some_and(|c| c.mark.is_some())) {
             Some(MetadataRecord::RegisterController(r)) => to.put(RangeForm::from_registration(r).name()),
             _ => to.null(),

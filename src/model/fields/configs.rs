@@ -57,14 +57,16 @@ const LAST: Field = Field::new("lastRelease", T::Text, "", "last release up to 4
     .follow(|o, to| to.put(definition(o).map(|known| known.last)));
 
 pub(in crate::model) static CONFIG: &[Field] = &[
-    Field::new("type", T::Text, "", "TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS or GROUP").usual().identity().read(
-        |o, to| {
+    Field::new("type", T::Text, "", "TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS or GROUP")
+        .one_of(ConfigResourceType::names)
+        .usual()
+        .identity()
+        .read(|o, to| {
             to.put(match o.id() {
                 Id::Config(resource, _) => Some(ConfigResourceType(resource.kind).readable().to_string()),
                 _ => None,
             });
-        },
-    ),
+        }),
     Field::new("resource", T::Text, "", "what it belongs to; empty for the default of the type")
         .usual()
         .identity()
@@ -105,6 +107,7 @@ pub(in crate::model) static EFFECTIVE_CONFIG: &[Field] = &[
         .usual()
         .derive(|o, d, to| link_value(in_force(o, d).as_ref(), d, to)),
     Field::new("source", T::Text, "", "where that is set: broker, cluster-default, broker-static, file or default")
+        .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
         .usual()
         .derive(|o, d, to| to.put(in_force(o, d).map(|link| link.source.name()))),
     Field::new("dynamic", T::Text, "", "the dynamic config of this broker")

@@ -156,14 +156,17 @@ pub(in crate::model) static TRANSACTION: &[Field] = &[
         Part::Transaction(t) => to.put(t.name.as_deref()),
         _ => to.null(),
     }),
-    Field::new("state", T::Text, "", "committed, aborted or open").usual().read(|o, to| match o.part() {
-        Part::Transaction(t) => to.put(match t.end {
-            TransactionEnd::Committed(_) => "committed",
-            TransactionEnd::Aborted { .. } => "aborted",
-            TransactionEnd::Open => "open",
+    Field::new("state", T::Text, "", "committed, aborted or open")
+        .one_of(|| vec!["committed", "aborted", "open"])
+        .usual()
+        .read(|o, to| match o.part() {
+            Part::Transaction(t) => to.put(match t.end {
+                TransactionEnd::Committed(_) => "committed",
+                TransactionEnd::Aborted { .. } => "aborted",
+                TransactionEnd::Open => "open",
+            }),
+            _ => to.null(),
         }),
-        _ => to.null(),
-    }),
     Field::new("records", T::Number, "records", "records in it").usual().read(|o, to| match o.part() {
         Part::Transaction(t) => to.put(t.records),
         _ => to.null(),
@@ -182,6 +185,7 @@ pub(in crate::model) static TRANSACTION: &[Field] = &[
 
 pub(in crate::model) static PROBLEM: &[Field] = &[
     Field::new("severity", T::Text, "", "info, warning or error")
+        .one_of(|| vec!["info", "warning", "error"])
         .usual()
         .problem(|p, to| to.put(p.severity.to_string())),
     Field::new("code", T::Text, "", "its code, for `kraftlens explain`")

@@ -81,6 +81,7 @@ pub struct Field {
     /// Whether all objects last set by the same snapshot have the same value.
     pub of_snapshot: bool,
     follows: bool,
+    values: fn() -> Vec<&'static str>,
     get: Get,
 }
 
@@ -116,6 +117,7 @@ impl Field {
             of_topic: false,
             of_snapshot: false,
             follows: false,
+            values: Vec::new,
             get: Get::Read(|_, to| to.null()),
         }
     }
@@ -142,6 +144,12 @@ impl Field {
 
     pub(super) const fn of_snapshot(mut self) -> Self {
         self.of_snapshot = true;
+        self
+    }
+
+    /// Lists all values that a text field can have.
+    pub(super) const fn one_of(mut self, values: fn() -> Vec<&'static str>) -> Self {
+        self.values = values;
         self
     }
 
@@ -189,6 +197,11 @@ impl Field {
     pub(super) const fn derive(mut self, get: for<'a> fn(&Object<'a>, &Derived<'a>, &mut dyn Sink)) -> Self {
         self.get = Get::Derive(get);
         self
+    }
+
+    /// All values that it can have, apart from null and `unknown (CODE)`. Empty if it is not an enumeration.
+    pub fn values(&self) -> Vec<&'static str> {
+        (self.values)()
     }
 
     /// Whether the value consists of named subfields.

@@ -78,12 +78,15 @@ pub(in crate::model) static EPOCH_LEADER: &[Field] = &[
 ];
 
 pub(in crate::model) static ZK_MIGRATION: &[Field] = &[
-    Field::new("state", T::Text, "", "NONE, PRE_MIGRATION, MIGRATION, POST_MIGRATION").usual().read(|o, to| {
-        to.put(match o.part() {
-            Part::ZkMigration(code, _) => Some(ZkMigrationState(code).readable().to_string()),
-            _ => None,
-        });
-    }),
+    Field::new("state", T::Text, "", "NONE, PRE_MIGRATION, MIGRATION, POST_MIGRATION")
+        .one_of(ZkMigrationState::names)
+        .usual()
+        .read(|o, to| {
+            to.put(match o.part() {
+                Part::ZkMigration(code, _) => Some(ZkMigrationState(code).readable().to_string()),
+                _ => None,
+            });
+        }),
     Field::new("code", T::Number, "", "its code; Kafka 3.4 swapped 1 and 2").follow(|o, to| {
         to.put(match o.part() {
             Part::ZkMigration(code, _) => Some(code),

@@ -14,18 +14,22 @@ pub(in crate::model) static ACL: &[Field] = &[
     }),
     Field::new("principal", T::Text, "", "who: TYPE:NAME").usual().read(|o, to| to.put(acl(o).map(|r| r.principal))),
     Field::new("permissionType", T::Text, "", "ALLOW or DENY")
+        .one_of(AclPermissionType::names)
         .usual()
         .read(|o, to| to.put(acl(o).map(|r| AclPermissionType(r.permission_type).readable().to_string()))),
     Field::new("operation", T::Text, "", "READ, WRITE, DESCRIBE, ...")
+        .one_of(AclOperation::names)
         .usual()
         .read(|o, to| to.put(acl(o).map(|r| AclOperation(r.operation).readable().to_string()))),
     Field::new("resourceType", T::Text, "", "TOPIC, GROUP, CLUSTER, ...")
+        .one_of(AclResourceType::names)
         .usual()
         .read(|o, to| to.put(acl(o).map(|r| AclResourceType(r.resource_type).readable().to_string()))),
     Field::new("resourceName", T::Text, "", "the name or prefix; * matches any")
         .usual()
         .read(|o, to| to.put(acl(o).map(|r| r.resource_name))),
     Field::new("patternType", T::Text, "", "LITERAL or PREFIXED")
+        .one_of(AclPatternType::names)
         .usual()
         .read(|o, to| to.put(acl(o).map(|r| AclPatternType(r.pattern_type).readable().to_string()))),
     Field::new("host", T::Text, "", "client address; * matches any")
@@ -38,12 +42,14 @@ pub(in crate::model) static SCRAM: &[Field] = &[
         Id::Scram(_, user) => to.put(&**user),
         _ => to.null(),
     }),
-    Field::new("mechanism", T::Text, "", "SCRAM-SHA-256 or SCRAM-SHA-512").usual().identity().read(|o, to| {
-        match o.id() {
+    Field::new("mechanism", T::Text, "", "SCRAM-SHA-256 or SCRAM-SHA-512")
+        .one_of(ScramMechanism::names)
+        .usual()
+        .identity()
+        .read(|o, to| match o.id() {
             Id::Scram(mechanism, _) => to.put(ScramMechanism(*mechanism).readable().to_string()),
             _ => to.null(),
-        }
-    }),
+        }),
     Field::new("iterations", T::Number, "iterations", "hash iterations")
         .usual()
         .read(|o, to| to.put(scram(o).map(|r| r.iterations))),
@@ -73,7 +79,7 @@ pub(in crate::model) static TOKEN: &[Field] = &[
         .usual()
         .read(|o, to| to.put(token(o).map(|r| Timestamp(r.max_timestamp)))),
     // Uses log time, so the result does not depend on when the command runs.
-    Field::new("state", T::Text, "", "valid or expired").derive(|o, d, to| {
+    Field::new("state", T::Text, "", "valid or expired").one_of(|| vec!["valid", "expired"]).derive(|o, d, to| {
         let now = d.state().image().provenance().time.0;
         to.put(token(o).map(|r| match r.expiration_timestamp {
             expires if expires < now.max(r.issue_timestamp) => "expired",

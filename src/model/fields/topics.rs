@@ -81,6 +81,7 @@ pub(in crate::model) static PARTITION: &[Field] = &[
         .brokers(BrokerList::LastKnownElr),
     Field::new("directories", T::Ids, "", "log directory of each replica").directories(),
     Field::new("leaderRecoveryState", T::Text, "", "RECOVERED, or RECOVERING after an unclean election")
+        .one_of(|| vec!["RECOVERED", "RECOVERING"])
         .read(|o, to| to.put(o.partition().map(|p| if p.is_recovering() { "RECOVERING" } else { "RECOVERED" }))),
     Field::new("leaderEpoch", T::Number, "epoch", "increases with every election")
         .usual()
@@ -114,6 +115,7 @@ pub(in crate::model) static PARTITION: &[Field] = &[
         "",
         "where that is set: topic, broker (that leads), cluster-default, broker-static, default",
     )
+    .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
     .derive(|o, d, to| to.put(min_isr(o, d).map(|(_, source, _)| source.name()))),
     Field::new("offline", T::Bool, "", "it has no leader")
         .follow(|o, to| to.put(o.partition().map(Partition::is_offline))),

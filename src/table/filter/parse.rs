@@ -264,7 +264,7 @@ impl Parser {
         } else {
             match Pattern::new(&pattern) {
                 Some(glob) => Matcher::Glob(glob),
-                None => Matcher::Name(pattern),
+                None => Matcher::Name(known_value(field, pattern, &token.span)?),
             }
         };
         Ok(Expression::Test(Test::Matches(field, matcher)))
@@ -319,7 +319,8 @@ impl Parser {
         if orders && (kind == Type::Bool || kind.element().is_some()) {
             return Err(no_order(&operator, kind));
         }
-        let (left, right) = (left.beside(&right), right.beside(&left));
+        let left = left.beside(&right, left_span)?;
+        let right = right.beside(&left, &right_span)?;
         Ok(Expression::Test(Test::Compare(left, comparison, right)))
     }
 
@@ -402,10 +403,10 @@ impl Parser {
                     return Err(self.no_field(field.name, left_span.clone()));
                 }
             };
+            let span = self.peek().span;
             let values = self.values(kind)?.into_iter();
             let operand = self.operand(left, left_span, kind)?;
-            let values = values.map(|value| operand.meant(&value).unwrap_or(value));
-            let values = values.collect();
+            let values = values.map(|value| operand.normalize(value, &span)).collect::<Result<_, _>>()?;
             return Ok(Expression::Test(Test::OneOf(operand, values)));
         }
         let (right, span) = self.side()?;
@@ -532,26 +533,32 @@ fn article(kind: Type) -> &'static str {
 }
 
 impl Operand {
-    /// Normalizes a literal compared with this operand, or returns `None` if that is not needed. Kafka's id -1 becomes
-    /// null, and ACL enum names are uppercased.
-    fn meant(&self, value: &Value) -> Option<Value> {
-        const IN_CAPITALS: [&str; 4] = ["operation", "permissionType", "resourceType", "patternType"];
+    /// Normalizes a literal compared with this operand: Kafka's id -1 becomes null, and the value of an enumeration gets
+    /// its usual case. Fails for a value that the field can never have.
+    fn normalize(&self, value: Value, span: &Range<usize>) -> Result<Value, Wrong> {
         match (self, value) {
-            (Self::Field(field), Value::Int(-1)) if field.unit.ends_with(" id") => Some(Value::Null),
-            (Self::Field(field), Value::Text(name)) if IN_CAPITALS.contains(&field.name) => {
-                Some(name.to_uppercase().into())
-            }
-            _ => None,
+            (Self::Field(field), Value::Int(-1)) if field.unit.ends_with(" id") => Ok(Value::Null),
+            (Self::Field(field), Value::Text(text)) => known_value(field, text, span).map(Value::Text),
+            (_, value) => Ok(value),
         }
     }
 
     /// This operand, normalized for comparison with `other`.
-    fn beside(&self, other: &Self) -> Self {
+    fn beside(self, other: &Self, span: &Range<usize>) -> Result<Self, Wrong> {
         match self {
-            Self::Literal(value) => Self::Literal(other.meant(value).unwrap_or_else(|| value.clone())),
-            Self::Field(field) => Self::Field(field),
-            Self::Length(field) => Self::Length(field),
+            Self::Literal(value) => other.normalize(value, span).map(Self::Literal),
+            operand => Ok(operand),
         }
+    }
+}
+
+fn known_value(field: &Field, text: String, span: &Range<usize>) -> Result<String, Wrong> {
+    let values = field.values();
+    match values.iter().find(|value| value.eq_ignore_ascii_case(&text)) {
+        Some(value) => Ok((*value).to_owned()),
+        None if values.is_empty() || text.starts_with("unknown (") => Ok(text),
+        None => Err(Wrong::new(span.clone(), format!("{} is never {text}", field.name))
+            .hint(format!("it is one of {}", values.join(", ")))),
     }
 }
 

@@ -173,6 +173,16 @@ fn mistakes_are_pointed_at() {
 
 /// The carets line up with the error even after wide or escaped characters.
 #[test]
+fn a_value_that_a_field_never_has_is_an_error() {
+    for filter in ["status = down", "status != down", "status in (fenced, down)", "status ~ down"] {
+        assert!(Filter::parse(filter, Kind::Broker).unwrap_err().hint.unwrap().contains("fenced"), "{filter}");
+    }
+    for filter in ["status = FENCED", "status ~ 'in *'", "status is null", "rack = down"] {
+        assert!(Filter::parse(filter, Kind::Broker).is_ok(), "{filter}");
+    }
+}
+
+#[test]
 fn marks_are_placed_by_width() {
     let error = Filter::parse("topic = '日本\u{1b}' and x = 1", Kind::Partition).unwrap_err();
     let (text, marks) = error.pointer();

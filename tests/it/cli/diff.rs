@@ -27,13 +27,30 @@ fn the_status_is_that_of_diff() {
     for (args, status, word) in [
         (vec![whole, whole], 0, ""),
         (vec![whole, damaged], 2, "unreadable"),
-        (vec![&path, damaged], 1, "error"),
+        (vec![&path, damaged], 2, "crc-mismatch"),
         (vec![&path, "--from", "100", "--to", "200"], 1, ""),
         (vec![&path, "--from", "100", "--to", "200", "--only", "token"], 0, ""),
         (vec![&path], 2, "--from"),
         (vec![&path, "--to", "100"], 2, "--from"),
         (vec![&path, &path, "--at", "100"], 2, "'--at'"),
         (vec![&path, &path, "--only", "topcs"], 2, " topics?"),
+        // Partitions 3 and 4 are added to payments at 105 and 106.
+        (vec![&path, "--from", "104", "--to", "107", "--only", "topics,configs,acls"], 1, ""),
+        (vec![&path, "--from", "104", "--to", "107", "--only", "topic:pay*"], 1, ""),
+        (vec![&path, "--from", "104", "--to", "107", "--ignore", "topic:pay*"], 0, ""),
+        (
+            vec![&path, "--from", "104", "--to", "107", "--only", "topic:orders,topic:absent*,/image/delegationToken"],
+            0,
+            "",
+        ),
+        (vec![&path, &path, "--ignore", "topic:absent"], 0, ""),
+        (vec![&path, &path, "--only", "topic:paymnets"], 2, "topic:payments?"),
+        (vec![&path, &path, "--only", "/image/topics/byName/paymnets"], 2, "nothing matches"),
+        (vec![&path, &path, "--only", "partition:orders-6"], 2, "nothing matches"),
+        (vec![&path, &path, "--only", "config:TOPIC"], 2, "config:TOPIC:*"),
+        (vec![&path, &path, "--only", ""], 2, "empty"),
+        (vec![&path, &path, "--ignore", "/image/topcs"], 2, "/image/topcs"),
+        (vec![&path, "--from", "06:04:51", "--to", "06:04:51"], 0, ""),
         (vec![&path, "no/such/path"], 2, "no/such/path"),
     ] {
         let mut all = vec!["diff"];
@@ -58,7 +75,7 @@ fn text_is_marked_line_by_line() {
         "--to",
         "200",
         "--only",
-        "topic,controller,/image/cluster/brokers/1",
+        "topic:doomed,controller,/image/cluster/brokers/1",
         "-v",
     ]);
     let text = ran.out.replace(&*project().to_string_lossy(), "");
@@ -66,7 +83,7 @@ fn text_is_marked_line_by_line() {
     let total = json_of(&["diff", &path, "--from", "100"])["total"].as_u64().unwrap();
     let few = kraftlens(["diff", &path, "--from", "100", "--limit", "2", "-v"]).out;
     assert!(has_facts(&few, &[&(total - 2).to_string(), "more"]), "{few}");
-    let all = kraftlens(["diff", &path, "--from", "100", "--only", "/image/cluster/brokers/1", "--all"]);
+    let all = kraftlens(["diff", &path, "--from", "100", "--only", "/image/cluster/brokers/1", "-vv"]);
     assert!(has_facts(&all.out, &["before", "offset 79", "epoch 1"]), "{}", all.out);
 }
 
@@ -74,9 +91,9 @@ fn text_is_marked_line_by_line() {
 fn secrets_are_told_to_differ_and_not_shown() {
     let every = samples().join("every-record");
     let dynamic = sample();
-    for format in ["text", "json", "jsonl"] {
+    for format in ["text", "json", "jsonl", "csv"] {
         let diff = |more: &[&str]| {
-            let mut args = vec!["diff", &dynamic, arg(&every), "--all", "--format", format];
+            let mut args = vec!["diff", &dynamic, arg(&every), "--exact", "--format", format];
             args.extend(more);
             kraftlens(&args).out
         };
@@ -97,35 +114,41 @@ fn risks_come_by_danger_with_a_reason_each() {
         kraftlens(&args)
     };
     let text = diff(&[]).out;
-    let parts = ["high risk", "medium risk", "low risk", "no known risk"];
-    let places: Vec<_> = parts.iter().map(|part| text.find(&format!("\n{part}\n"))).collect();
-    assert!(places.iter().all(Option::is_some) && places.is_sorted(), "{places:?}");
-    let objects: Vec<&str> = text.lines().collect();
-    let objects: Vec<&[&str]> = objects.chunk_by(|_, line| line.starts_with("  ")).collect();
+    let danger = |line: &str| ["  high  ", "  medium  ", "  low  ", ""].iter().position(|word| line.contains(word));
+    let rows = text.lines().filter(|line| line.starts_with(['+', '-', '~', '!']));
+    let mut dangers: Vec<usize> = rows.filter_map(danger).collect();
+    dangers.dedup();
+    assert_eq!(dangers, [0, 1, 2, 3], "{text}");
+    let answer = json_of(&["diff", &path, "--from", "100"]);
     for (object, codes) in [
-        ("! topic doomed ", &["topic-recreated"][..]),
-        ("- voter 3003 ", &["voter-removed"]),
-        ("~ partition orders-0 ", &["partition-offline", "isr-shrunk"]),
-        ("~ broker 1 ", &["broker-fenced"]),
-        ("- ACL w9P2GP9zSYOlUlZ1Nyc9Ig ", &["acl-closed"]),
+        ("topic:doomed", &["topic-recreated"][..]),
+        ("voter:3003", &["voter-removed"]),
+        ("partition:orders-0", &["partition-offline", "isr-shrunk"]),
+        ("broker:1", &["broker-fenced"]),
+        ("acl:w9P2GP9zSYOlUlZ1Nyc9Ig", &["acl-closed"]),
     ] {
-        let lines = objects.iter().find(|lines| lines[0].starts_with(object)).expect(object);
-        let risks = lines.iter().filter_map(|line| line.strip_prefix("  risk ")?.strip_suffix(')')?.rsplit('(').next());
-        assert_eq!(risks.collect::<Vec<_>>(), codes, "{object}");
+        let change =
+            answer["changes"].as_array().unwrap().iter().find(|change| change["object"] == object).expect(object);
+        assert_eq!(change["risks"].as_array().unwrap().iter().map(|risk| &risk["code"]).collect::<Vec<_>>(), codes);
+        assert!(text.contains(codes[0]), "{text}");
     }
-    // The worst that fit, and how many are left out.
+    // The worst that fit. Every layout has the same count.
     let few = diff(&["--limit", "1"]).out;
     assert!(few.contains("topic-recreated") && !few.contains("voter-removed"), "{few}");
-    assert!(has_facts(&few, &["39 more"]), "{few}");
+    for layout in [&[][..], &["--limit", "1"], &["-v"], &["--stat"]] {
+        assert!(diff(layout).out.contains(&format!("\n{} changes ", answer["total"])), "{layout:?}");
+    }
     let summary = diff(&["--stat"]).out;
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
     let rows: Vec<String> = summary.lines().map(words).collect();
     let row = "medium broker-fenced 3".to_owned();
     assert!(rows.contains(&row), "{summary}");
     let lines = diff(&["--format", "jsonl"]).out;
-    let first: serde_json::Value = serde_json::from_str(lines.lines().next().unwrap()).unwrap();
-    assert_eq!(first["risks"][0]["code"], "topic-recreated");
-    assert_eq!(first["risks"][0]["danger"], "high");
+    let danger = |line| serde_json::from_str::<serde_json::Value>(line).unwrap()["risks"][0]["danger"].clone();
+    let mut dangers: Vec<_> = lines.lines().map(danger).collect();
+    assert_eq!(answer["total"], dangers.len());
+    dangers.dedup();
+    assert_eq!(serde_json::json!(dangers), serde_json::json!(["high", "medium", "low", null]));
 }
 
 #[test]
@@ -154,6 +177,108 @@ fn changes_are_told_by_object() {
     insta::assert_snapshot!("by_object", ran.out);
 }
 
+/// The topic is created and loses its only replica within these seconds.
+#[test]
+fn an_offline_partition_of_a_new_topic_is_named() {
+    let ran = kraftlens(["diff", &sample(), "--from", "06:04:51", "--to", "06:04:58"]);
+    let line = ran.out.lines().find(|line| line.contains("__transaction_state-1")).expect(&ran.out);
+    assert!(has_facts(line, &["high", "offline"]), "{line}");
+}
+
+/// KF-20: after a recovery, a later state can have a lower offset.
+#[test]
+fn states_are_in_reverse_order_only_if_the_time_agrees() {
+    let path = |name| format!("tests/cases/KF-20-a-later-state-with-a-lower-offset/{name}");
+    for (second, is_reversed) in [("friday", false), ("vm-image", true)] {
+        let ran = kraftlens(["diff", &path("thursday"), &path(second)]);
+        assert_eq!((ran.out + &ran.err).contains("Swap"), is_reversed, "{second}");
+    }
+}
+
+#[test]
+fn fail_on_takes_the_least_risk_that_counts() {
+    // Brokers were fenced, which is medium, and an ACL was removed, which is low.
+    for (only, statuses) in
+        [("topics", [1, 1, 1]), ("brokers", [0, 1, 1]), ("acls", [0, 0, 1]), ("producer-ids", [0, 0, 0])]
+    {
+        let status =
+            |risk| kraftlens(["diff", &sample(), "--from", "100", "--only", only, "--fail-on", risk, "-q"]).status;
+        assert_eq!(["high", "medium", "low"].map(status), statuses, "{only}");
+        assert_eq!(["any", "never"].map(status), [1, 0], "{only}");
+    }
+}
+
+#[test]
+fn a_truncated_snapshot_is_damage_and_deletes_nothing() {
+    let temp = tempfile::tempdir().unwrap();
+    let snapshot = |end: i64| format!("{}/{end:020}-0000000001.checkpoint", sample());
+    let (old, cut) = (snapshot(80), temp.path().join("tuesday.checkpoint"));
+    std::fs::write(&cut, &std::fs::read(snapshot(158)).unwrap()[..3000]).unwrap();
+    for (first, second, side) in [(&*old, arg(&cut), "after"), (arg(&cut), &*old, "before")] {
+        let answer = json_of(&["diff", first, second]);
+        assert_eq!((&answer["damage"][0]["state"], &answer["damage"][0]["code"]), (&side.into(), &"no-footer".into()));
+        assert!(answer["total"] == 0 && answer["differs"].is_null() && answer["withheld"] != 0, "{answer}");
+        assert_ne!(json_of(&["diff", first, second, "--untrusted"])["total"], 0);
+        for more in [&[][..], &["--untrusted"], &["--fail-on", "never"], &["--only", "topic:orders", "-q"]] {
+            assert_eq!(kraftlens([&["diff", first, second], more].concat()).status, 2, "{more:?}");
+        }
+    }
+    let lines = kraftlens(["tree", arg(&cut), "-o", "lines"]);
+    assert_eq!((lines.status, lines.out.as_str()), (2, ""));
+
+    // An intact one may have any name, and still has the time in its header.
+    let renamed = temp.path().join("monday.checkpoint");
+    std::fs::write(&renamed, std::fs::read(&old).unwrap()).unwrap();
+    let answer = json_of(&["diff", &old, arg(&renamed)]);
+    assert!(answer["differs"] == false && answer["after"]["time"].is_string(), "{answer}");
+    assert_eq!(answer["after"]["time"], answer["before"]["time"]);
+}
+
+#[test]
+fn a_lost_record_does_not_look_like_a_change() {
+    use crate::made::{cluster, config, write};
+    let temp = tempfile::tempdir().unwrap();
+    let [intact, damaged] = ["intact", "damaged"].map(|name| temp.path().join(name));
+    let set = |key, value| config(2, "t", key, Some(value));
+    let records =
+        [cluster(), vec![set("flush.ms", "1"), set("retention.ms", "424242"), set("segment.ms", "2")]].concat();
+    write(&intact, &records);
+    write(&damaged, &records);
+    let segment = damaged.join("00000000000000000000.log");
+    let mut bytes = std::fs::read(&segment).unwrap();
+    let place = bytes.windows(6).position(|window| window == b"424242").unwrap();
+    bytes[place] ^= 1;
+    std::fs::write(&segment, bytes).unwrap();
+    let answer = json_of(&["diff", arg(&intact), arg(&damaged)]);
+    assert!(answer["total"] == 0 && answer["withheld"] == 1, "{answer}");
+    // What happened around the lost record is real.
+    let answer = json_of(&["diff", arg(&damaged), "--from", &(cluster().len() - 1).to_string()]);
+    assert!(
+        answer["total"] == 2 && answer["withheld"] == 0 && answer["damage"][0]["code"] == "crc-mismatch",
+        "{answer}"
+    );
+}
+
+#[test]
+fn csv_has_the_rows_of_json_lines() {
+    let path = sample();
+    for args in [
+        &["whatif", &path, "2", "--at", "157"][..],
+        &["growth", &path],
+        &["diff", &path, "--from", "79", "--only", "configs"],
+    ] {
+        let [csv, jsonl] = ["csv", "jsonl"].map(|format| kraftlens([args, &["-o", format]].concat()).out);
+        assert!(!jsonl.is_empty() && csv.lines().count() == jsonl.lines().count() + 1, "{csv}{jsonl}");
+    }
+    let csv = kraftlens(["diff", &path, "--from", "9", "--to", "11", "--only", "configs", "-o", "csv"]).out;
+    assert_eq!(
+        csv.lines().nth(1),
+        Some("added,,,config,config:BROKER:/min.insync.replicas,,,,BROKER,,min.insync.replicas,value,,1")
+    );
+    let csv = kraftlens(["records", &path, "--from", "104", "--to", "104", "-o", "csv"]).out;
+    assert!(csv.lines().nth(1).unwrap().starts_with("104,1,") && csv.contains(",topic:doomed,"), "{csv}");
+}
+
 #[test]
 fn two_clusters_are_compared_by_name() {
     use crate::made::{D1, D2, T, U, broker, config, feature, partition, topic, write};
@@ -179,7 +304,7 @@ fn two_clusters_are_compared_by_name() {
     };
     assert_eq!(diff(&one, &other, &[]), (0, true, 0));
     assert_eq!(diff(&one, &longer, &[]), (1, true, 1));
-    let (status, by_name, total) = diff(&one, &other, &["--all"]);
+    let (status, by_name, total) = diff(&one, &other, &["--exact"]);
     assert!(status == 1 && !by_name && total > 0);
     // Of one cluster everything counts.
     assert_eq!(diff(&other, &longer, &[]), (1, false, 1));

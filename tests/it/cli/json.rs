@@ -374,14 +374,14 @@ fn differences_fit_their_schema() {
     let marked = sample("marked-controllers");
     let (unmarked, marked) = (marked.join("option-g"), marked.join("option-a-and-g"));
     for (before, after) in [(&dynamic, &every), (&every, &static_configs), (&unmarked, &marked)] {
-        for more in [&[][..], &["--all"], &["--risk"], &["--only", "image"]] {
+        for more in [&[][..], &["--exact"], &["--risk"], &["--only", "image"]] {
             let diff = |format: &str| {
                 let mut args = vec!["diff", arg(before), arg(after), "--format", format];
                 args.extend(more);
                 kraftlens(&args)
             };
             let document = diff("json");
-            assert_eq!(document.status, 1, "{}", document.err);
+            assert_eq!(document.status, if [before, after].contains(&&every) { 2 } else { 1 }, "{}", document.err);
             let document: Value = serde_json::from_str(&document.out).unwrap();
             assert_eq!(schema.check(&document), Ok(()), "{more:?}");
             let changes = document["changes"].as_array().unwrap();

@@ -13,6 +13,8 @@ mod json;
 mod list;
 mod piped;
 #[cfg(unix)]
+mod recipes;
+#[cfg(unix)]
 mod restore;
 #[cfg(unix)]
 mod rights;

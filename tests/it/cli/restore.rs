@@ -42,7 +42,8 @@ fn script(before: &[RecordBuilder], after: &[RecordBuilder], more: &[&str]) -> S
     let mut args = vec!["diff", arg(&a), arg(&b), "--format", "commands"];
     args.extend(more);
     let ran = kraftlens(&args);
-    assert_eq!(ran.status, 1, "{}", ran.err);
+    // Only a record that Kafka rejects can take partitions from a topic.
+    assert_eq!(ran.status, if ran.err.contains("duplicate-topic-id") { 2 } else { 1 }, "{}", ran.err);
     ran.out
 }
 
@@ -295,20 +296,19 @@ fn what_damage_took_from_the_first_state_is_not_deleted() {
     assert!(has_facts(head, &["WARNING", "first", "damaged"]), "{head}");
     let (made, _) = calls(&ran.out, &[("DELETE", "yes")]);
     assert_eq!(made, [] as [Vec<String>; 0], "{}", ran.out);
-    // A person who knows better takes the marks away.
-    let sure = ran.out.replace("\n# destroy ", "\ndestroy ").replace("\n# kafka-", "\nkafka-");
-    let (made, _) = calls(&sure, &[("DELETE", "yes")]);
-    let tools: Vec<&str> = made.iter().map(|call| call[0].as_str()).collect();
-    assert_eq!(tools, ["kafka-topics.sh", "kafka-acls.sh"], "{sure}");
+    let ran = kraftlens(["diff", arg(&a), arg(&b), "--format", "commands", "--untrusted"]);
+    assert!(ran.status == 2 && !ran.out.contains("\ndestroy "), "{}", ran.out);
 
-    // The other way round what damage took is only created again, and that is told as well.
+    // The other way round the script has a warning too.
     let ran = kraftlens(["diff", arg(&b), arg(&a), "--format", "commands"]);
     let head = ran.out.split("set -u").next().unwrap();
     assert!(has_facts(head, &["WARNING", "second", "damaged"]), "{head}");
 }
 
 /// Names that would run commands, end comments, be taken for options or act on a terminal.
-const HOSTILE: [&str; 12] = [
+const HOSTILE: [&str; 14] = [
+    "\"$@\"",
+    "\"$file\"",
     "$(touch pwned)",
     "`touch pwned`",
     "'; touch pwned; '",

@@ -147,10 +147,13 @@ fn every_answer<'a>(path: &'a str, other: &'a str) -> Vec<Vec<&'a str>> {
         all.push(vec!["list", kind, path, "--count-by", column]);
     }
     for (a, b) in [(path, other), (other, path)] {
-        for format in ["text", "json", "jsonl", "summary", "commands"] {
+        for format in ["text", "json", "jsonl", "csv", "commands"] {
             all.push(vec!["diff", a, b, "--format", format]);
         }
         all.push(vec!["diff", a, b, "--risk"]);
+        all.push(vec!["diff", a, b, "--untrusted", "-v"]);
+        all.push(vec!["tree", a, "--untrusted", "-o", "lines"]);
+        all.push(vec!["records", a, "-o", "csv"]);
     }
     for object in ["config:BROKER:1", "broker:1", "config:BROKER:"] {
         for format in ["text", "jsonl"] {

@@ -1,6 +1,7 @@
 //! What differs between two states, held against Kafka's trees of both: a difference for every node that
 //! differs, and no difference without one.
 
+mod properties;
 mod risk;
 
 use crate::history::{History, LEVELS};
@@ -220,9 +221,11 @@ fn routine_changes_do_not_crowd_out_an_outage_or_lost_records() {
         records.extend((0..=last).map(|n| change(n).set("Leader", 9999)));
         records.extend([change(last + 1).set("Leader", -1), change(last + 2).set("LeaderRecoveryState", 1i8)]);
         let after = state(&records);
-        let mut digest = kraftlens::diff::Digest::between(before.image(), after.image(), false, false);
-        differences(&before, &after, &Selection::default()).iter().for_each(|difference| digest.add(difference));
-        let named: Vec<String> = digest.finish().into_iter().filter_map(|news| news.path).collect();
-        assert_eq!(named, [last + 2, last + 1].map(|n| Id::Partition(T, n).path(Some("t"))));
+        let selection = Selection::default();
+        let (rows, _) = kraftlens::diff::Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
+        let first: Vec<_> = rows.iter().take(2).map(|row| row.changes[0].difference.id.clone()).collect();
+        assert_eq!(first, [last + 2, last + 1].map(|n| Id::Partition(T, n)));
+        assert_eq!(rows.iter().map(|row| row.count).sum::<u64>(), last as u64 + 3);
+        assert!(rows.len() < 30, "{}", rows.len());
     }
 }

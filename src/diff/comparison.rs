@@ -1,0 +1,129 @@
+//! A diff as people and scripts get it: with risks and totals, and without the artifacts of damage.
+
+use super::damage::Losses;
+use super::describe::Describer;
+use super::summary::{Summary, SummaryRow};
+use super::{Action, Danger, Difference, Risk, RiskCode, Risks, Selection, for_each_difference};
+use crate::image::State;
+use crate::model::{Kind, Object};
+use std::collections::BTreeMap;
+
+/// A difference and its risks, worst first.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Change {
+    pub difference: Difference,
+    pub risks: Vec<Risk>,
+}
+
+impl Change {
+    /// The danger of its worst risk.
+    pub fn danger(&self) -> Option<Danger> {
+        self.risks.first().map(|risk| risk.code.danger())
+    }
+}
+
+/// The counts of a comparison. A change is one object that differs, however many of its fields do.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Totals {
+    pub changes: u64,
+    pub by_kind: BTreeMap<(Kind, Action), u64>,
+    /// A change counts once, by its worst risk.
+    pub by_danger: BTreeMap<Danger, u64>,
+    /// A change counts once for each of its risks.
+    pub by_risk: BTreeMap<RiskCode, u64>,
+    /// Changes outside the selection.
+    pub unselected: u64,
+    /// Selected differences that were left out because unreadable records may have caused them.
+    pub withheld: u64,
+}
+
+impl Totals {
+    #[allow(clippy::arithmetic_side_effects, reason = "counts of objects in memory")]
+    fn add(&mut self, finding: &Finding) {
+        match finding {
+            Finding::Unselected => self.unselected += 1,
+            Finding::Withheld => self.withheld += 1,
+            Finding::Change(change) => {
+                self.changes += 1;
+                *self.by_kind.entry((change.difference.kind(), change.difference.action)).or_default() += 1;
+                if let Some(danger) = change.danger() {
+                    *self.by_danger.entry(danger).or_default() += 1;
+                }
+                for same in change.risks.chunk_by(|a, b| a.code == b.code).filter_map(<[Risk]>::first) {
+                    *self.by_risk.entry(same.code).or_default() += 1;
+                }
+            }
+        }
+    }
+}
+
+#[allow(clippy::large_enum_variant, reason = "most are changes, and only a thousand exist at a time")]
+enum Finding {
+    Change(Change),
+    Unselected,
+    Withheld,
+}
+
+/// Two states and what to compare of them. It holds no differences: each run computes them again.
+#[derive(Debug)]
+pub struct Comparison<'a> {
+    before: &'a State,
+    after: &'a State,
+    selection: &'a Selection,
+    risks: Risks<'a>,
+    losses: Option<Losses>,
+}
+
+impl<'a> Comparison<'a> {
+    pub fn new(before: &'a State, after: &'a State, selection: &'a Selection) -> Self {
+        let losses = Some(Losses::assess(before, after, !selection.by_name));
+        Self { before, after, selection, risks: Risks::between(before, after), losses }
+    }
+
+    /// Also reports the differences that unreadable records may have caused.
+    pub fn withholding_nothing(self) -> Self {
+        Self { losses: None, ..self }
+    }
+
+    /// Calls `found` for every selected change, in the order of [`diff`](super::diff).
+    ///
+    /// # Errors
+    /// Stops at the first error from `found` and returns it.
+    pub fn run<E>(&self, found: &mut dyn FnMut(Change) -> Result<(), E>) -> Result<Totals, E> {
+        let assess = |difference: Difference, object: &Object<'_>| {
+            let is_change = self.selection.volatile || !difference.is_volatile();
+            let is_doubtful = self.losses.is_some_and(|losses| losses.may_explain(&difference));
+            match self.selection.narrow(difference, object) {
+                None => (is_change && !is_doubtful).then_some(Finding::Unselected),
+                Some(_) if is_doubtful => Some(Finding::Withheld),
+                Some(difference) => Some(Finding::Change(Change { risks: self.risks.of(&difference), difference })),
+            }
+        };
+        let mut totals = Totals::default();
+        for_each_difference(self.before, self.after, self.selection.by_name, |_| true, assess, &mut |finding| {
+            totals.add(&finding);
+            if let Finding::Change(change) = finding { found(change) } else { Ok(()) }
+        })?;
+        Ok(totals)
+    }
+
+    /// The changes in a few rows, ordered by kind, with identical changes grouped. No change of high risk is left out.
+    /// Returns `None` if `go_on`, which is asked after every change, returns false.
+    pub fn summary(&self, reveal: bool, go_on: &dyn Fn() -> bool) -> Option<(Vec<SummaryRow>, Totals)> {
+        let mut summary = Summary::new(self.describer(reveal));
+        let totals = self.run(&mut |change| {
+            summary.add(&change);
+            if go_on() { Ok(()) } else { Err(()) }
+        });
+        Some((summary.finish(), totals.ok()?))
+    }
+
+    /// The row of a single change, as in a summary without grouping.
+    pub fn row(&self, change: Change, reveal: bool) -> SummaryRow {
+        SummaryRow::single(change, self.describer(reveal))
+    }
+
+    fn describer(&self, reveal: bool) -> Describer<'a> {
+        Describer { before: self.before.image(), after: self.after.image(), reveal, by_name: self.selection.by_name }
+    }
+}

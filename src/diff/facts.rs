@@ -1,0 +1,100 @@
+//! A state as sorted lines, one fact each, for version control.
+
+use super::{Action, Difference, Selection};
+use crate::image::{Image, KRAFT_VERSION};
+use crate::model::{FieldChange, Form, Id, Kind, Line, Object, Part, Put as _, Value, compare, find_in, ids_in};
+use crate::text::escape;
+use rayon::prelude::*;
+
+/// Passes the selected facts of `image` to `write`, some complete lines at a time, sorted by their bytes.
+///
+/// A line is `OBJECT FIELD=VALUE`, or only `OBJECT` if none of its selected fields has a value. Since ACLs are compared
+/// by content, an ACL is one line with all its fields. Two images give the same lines exactly when [`diff`](super::diff)
+/// with this selection finds no difference, except in secrets that are masked.
+///
+/// # Errors
+/// Stops at the first error from `write` and returns it.
+pub fn facts<E>(
+    image: &Image,
+    selection: &Selection,
+    reveal: bool,
+    write: &mut dyn FnMut(&str) -> Result<(), E>,
+) -> Result<(), E> {
+    /// Objects per round.
+    const AT_ONCE: usize = 1 << 12;
+    let mut kinds: Vec<Kind> =
+        Kind::ALL.iter().copied().filter(|kind| kind.is_compared() && selection.can_select(*kind)).collect();
+    kinds.sort_by_key(|kind| kind.name());
+    for kind in kinds {
+        // Labels have no spaces or control characters, so their order is that of their lines.
+        let mut objects: Vec<(Box<str>, Id)> =
+            ids_in(image, kind).into_par_iter().map(|id| (label(image, &id).into(), id)).collect();
+        objects.par_sort_unstable();
+        let mut runs = objects.chunk_by(|(a, _), (b, _)| a == b).peekable();
+        while runs.peek().is_some() {
+            let round: Vec<_> = runs.by_ref().take(AT_ONCE).collect();
+            let text = round.into_par_iter().map(|run| {
+                let objects = run.iter().filter_map(|(label, id)| lines(image, label, id, selection, reveal));
+                let mut lines: Vec<String> = objects.flatten().collect();
+                lines.sort_unstable();
+                lines.into_iter().map(|line| line + "\n").collect::<String>()
+            });
+            write(&text.collect::<String>())?;
+        }
+    }
+    Ok(())
+}
+
+fn label(image: &Image, id: &Id) -> String {
+    let label = match (id, find_in(image, id)) {
+        (Id::Acl(_), Some(part)) => {
+            let acl = Object::new(image.log(), id.clone(), part);
+            let text = |field| acl.get(field).as_ref().and_then(Value::as_text).unwrap_or_default().to_owned();
+            format!("acl:{}:{}", text("resourceType").to_lowercase(), text("resourceName"))
+        }
+        _ => id.notation(id.topic_name(image)),
+    };
+    escape(&label).replace(' ', "\\x20")
+}
+
+fn lines(image: &Image, label: &str, id: &Id, selection: &Selection, reveal: bool) -> Option<Vec<String>> {
+    let part = find_in(image, id)?;
+    // A static quorum may or may not have a record that says so.
+    if matches!((id, part), (Id::Feature(name), Part::Level(None | Some(0), _)) if **name == *KRAFT_VERSION) {
+        return None;
+    }
+    let object = Object::new(image.log(), id.clone(), part);
+    let fields = || compare(id.kind(), None, Some(&object));
+    let added = Difference {
+        id: id.clone(),
+        former: None,
+        topic: None,
+        action: Action::Added,
+        before: None,
+        after: None,
+        fields: fields(),
+    };
+    let selected = selection.narrow(added, &object)?.fields;
+    let fact = |field: &FieldChange| {
+        // The lists of a partition are never null, and most are empty.
+        let is_unset = |value: &&Value| **value == Value::Null || (id.kind() == Kind::Partition && value.is_nothing());
+        let value = field.after.as_ref().filter(|value| !is_unset(value))?;
+        let mut fact = format!(" {}=", escape(&field.name));
+        value.put(&mut Line::new(&mut fact, Form::Plain, reveal));
+        Some(fact)
+    };
+    let facts: Vec<String> = match id {
+        Id::Acl(_) => {
+            vec![fields().iter().filter(|field| !field.name.starts_with("resource")).filter_map(fact).collect()]
+        }
+        Id::Topic(_) if id.topic_name(image).is_some() => {
+            selected.iter().filter(|field| field.name != "name").filter_map(fact).collect()
+        }
+        _ => selected.iter().filter_map(fact).collect(),
+    };
+    Some(if facts.is_empty() {
+        vec![label.to_owned()]
+    } else {
+        facts.iter().map(|fact| format!("{label}{fact}")).collect()
+    })
+}

@@ -1,0 +1,172 @@
+//! What scripts rely on, over random histories.
+
+use crate::cli::{arg, kraftlens};
+use crate::history::{History, LEVELS};
+use crate::nodes::{differences, open};
+use crate::support::samples;
+use kraftlens::diff::{Comparison, Danger, Selection, facts};
+use kraftlens::ids::Offset;
+use kraftlens::image::State;
+use kraftlens::log::{Base, Log, Moment, Options};
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::convert::Infallible;
+use std::path::Path;
+
+/// Calls `check` with the directory of each history, and the offsets at which its batches end.
+fn for_each_history(mut check: impl FnMut(&Path, Vec<i64>)) {
+    let directory = tempfile::tempdir().unwrap();
+    for seed in 0..LEVELS.count() as u64 {
+        let (path, history) = (directory.path().join(seed.to_string()), History::new(seed));
+        history.write(&path);
+        check(&path, history.ends.iter().map(|end| end - 1).collect());
+    }
+}
+
+/// A change's path, and a field of it. The field is empty for an object that came or went.
+type Fact = (String, String);
+
+fn facts_of(change: &Value) -> Vec<Fact> {
+    let fact = |field: &str| (change["path"].as_str().unwrap().to_owned(), field.to_owned());
+    let fields = change["fields"].as_array().unwrap().iter().map(|field| fact(field["name"].as_str().unwrap()));
+    if change["action"] == "changed" { fields.collect() } else { vec![fact("")] }
+}
+
+/// The expected selection comes from the keys in the unfiltered JSON, not from the code that selects.
+#[test]
+fn only_and_ignore_split_the_changes_and_the_status_follows() {
+    type Covers = fn(&Value, &str) -> bool;
+    let terms: [(&str, Covers); 9] = [
+        ("topics", |change, _| change["topic"].is_string()),
+        ("topic:*1*", |change, _| change["topic"].as_str().is_some_and(|name| name.contains('1'))),
+        ("partition:*-0", |change, _| change["partition"] == 0),
+        ("config:broker:*", |change, _| change["resourceType"] == "BROKER"),
+        ("acls,scram", |change, _| change["kind"] == "acl" || change["kind"] == "scram"),
+        ("/image/cluster", |change, _| change["kind"] == "broker" || change["kind"] == "controller"),
+        ("broker:*", |change, _| {
+            ["broker", "static-config"].iter().any(|kind| change["kind"] == *kind)
+                || change["resourceType"].as_str().is_some_and(|of| of.starts_with("BROKER"))
+        }),
+        ("quotas,isr", |change, field| change["kind"] == "quota" || field == "isr"),
+        ("settings", |change, field| match change["kind"].as_str().unwrap() {
+            "partition" => ["", "replicas", "addingReplicas", "removingReplicas"].contains(&field),
+            kind => ["feature", "topic", "config", "static-config", "quota", "acl", "scram"].contains(&kind),
+        }),
+    ];
+    let (mut statuses, mut turn) = (BTreeSet::new(), 0);
+    for_each_history(|path, ends| {
+        for from in [ends[ends.len() / 3], ends[ends.len().saturating_sub(3)]] {
+            let diff = |more: &[&str]| {
+                let ran = kraftlens([&["diff", arg(path), "--from", &from.to_string(), "-o", "json"], more].concat());
+                let mut answer: Value = serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{}", ran.err));
+                let changes: Vec<Value> = serde_json::from_value(answer["changes"].take()).unwrap();
+                assert_eq!(ran.status, i32::from(!changes.is_empty()), "{path:?} {from} {more:?}: {}", ran.err);
+                (changes.len() as u64 + answer["unselected"].as_u64().unwrap(), changes)
+            };
+            let (total, all) = diff(&[]);
+            for (term, covers) in terms.iter().cycle().skip(turn).take(4) {
+                for (flag, is_covered) in [("--only", true), ("--ignore", false)] {
+                    let wanted = all.iter().flat_map(|change| {
+                        // A partition that came or went has an ISR.
+                        let is_named = is_covered && term.ends_with("isr") && change["kind"] == "partition";
+                        let keeps = move |(_, field): &Fact| {
+                            covers(change, field) == is_covered || (is_named && field.is_empty())
+                        };
+                        facts_of(change).into_iter().filter(keeps)
+                    });
+                    let (counted, found) = diff(&[flag, term]);
+                    let found: BTreeSet<Fact> = found.iter().flat_map(facts_of).collect();
+                    assert_eq!((&found, counted), (&wanted.collect(), total), "{path:?} {from} {flag} {term}");
+                    statuses.insert((*term, flag, found.is_empty()));
+                }
+            }
+            turn += 4;
+        }
+    });
+    assert!(terms.iter().all(|(term, _)| statuses.contains(&(term, "--only", false))), "{statuses:?}");
+    assert!(statuses.iter().filter(|(.., is_empty)| *is_empty).count() > 4, "{statuses:?}");
+}
+
+fn lines(state: &State, selection: &Selection) -> String {
+    let mut text = String::new();
+    let Ok(()) = facts(state.image(), selection, true, &mut |lines| {
+        text.push_str(lines);
+        Ok::<_, Infallible>(())
+    });
+    assert!(text.lines().is_sorted(), "{text}");
+    text
+}
+
+#[test]
+fn lines_are_equal_exactly_when_diff_finds_no_change() {
+    let terms = |text: &str| text.split_whitespace().map(|term| term.parse().unwrap()).collect();
+    let selections = [("", ""), ("settings", ""), ("topic:*1* acls", "isr"), ("", "topics"), ("leader fenced", "")]
+        .map(|(only, ignore)| Selection { only: terms(only), ignore: terms(ignore), ..Selection::default() });
+    let mut outcomes = BTreeSet::new();
+    for_each_history(|path, ends| {
+        let states: Vec<State> = ends.iter().rev().take(16).map(|end| open(path, Some(*end))).collect();
+        for (index, selection) in selections.iter().enumerate() {
+            let texts: Vec<String> = states.iter().map(|state| lines(state, selection)).collect();
+            for (a, b) in (1..states.len()).flat_map(|n| [(n, n - 1), (n, n.saturating_sub(3))]) {
+                let found = differences(&states[a], &states[b], selection);
+                assert_eq!(texts[a] == texts[b], found.is_empty(), "{path:?} {a} {b} {selection:?}: {found:?}");
+                outcomes.insert((index, found.is_empty()));
+            }
+        }
+    });
+    assert_eq!(outcomes.len(), 2 * selections.len());
+}
+
+/// Real Kafka wrote these snapshots and logs.
+#[test]
+fn a_snapshot_and_the_log_of_every_node_give_the_same_lines() {
+    let children = |path: &Path| std::fs::read_dir(path).into_iter().flatten().map(|entry| entry.unwrap().path());
+    let mut compared = 0;
+    for cluster in ["kafka-3.3.2-static", "kafka-3.9.2-static", "kafka-4.4.0-dynamic"] {
+        let nodes: Vec<_> = children(&samples().join(cluster)).filter(|node| node.is_dir()).collect();
+        let files = nodes.iter().flat_map(|node| children(&node.join("__cluster_metadata-0")));
+        for file in files.filter(|file| file.extension().is_some_and(|extension| extension == "checkpoint")) {
+            let snapshot = open(&file, None);
+            let end = snapshot.image().provenance().offset;
+            let options = Options { at: Some(Moment::Offset(end)), base: Base::Earliest, ..Options::default() };
+            for log in nodes.iter().filter(|_| end > Offset(0)).filter_map(|node| Log::open(node, &options).ok()) {
+                let replayed = State::read(log.into());
+                if replayed.image().provenance().offset == end {
+                    assert_eq!(
+                        lines(&snapshot, &Selection::default()),
+                        lines(&replayed, &Selection::default()),
+                        "{file:?}"
+                    );
+                    compared += 1;
+                }
+            }
+        }
+    }
+    assert!(compared > 10, "{compared}");
+}
+
+#[test]
+fn the_summary_has_every_high_risk() {
+    let mut seen = BTreeSet::new();
+    for_each_history(|path, ends| {
+        let (before, after) = (open(path, Some(ends[ends.len() / 2])), open(path, None));
+        let selection = Selection::default();
+        for comparison in [Comparison::new(&before, &after, &selection), Comparison::new(&after, &before, &selection)] {
+            let (rows, totals) = comparison.summary(false, &|| true).unwrap();
+            let Ok(_) = comparison.run(&mut |change| {
+                if change.danger() == Some(Danger::High) {
+                    let (id, risk) = (&change.difference.id, change.risks[0].code);
+                    let mut named = rows.iter().filter(|row| row.risk == Some(risk)).flat_map(|row| &row.changes);
+                    let is_it = |other: &kraftlens::model::Id| {
+                        other == id || (id.topic().is_some() && other.topic() == id.topic())
+                    };
+                    assert!(named.any(|other| is_it(&other.difference.id)), "{path:?}: {change:?}");
+                    seen.insert(risk);
+                }
+                Ok::<_, Infallible>(())
+            });
+            assert_eq!(rows.is_empty(), totals.changes == 0);
+        }
+    });
+    assert!(seen.len() > 8, "{seen:?}");
+}
