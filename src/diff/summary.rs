@@ -136,10 +136,12 @@ impl<'a> Summary<'a> {
                 return;
             }
             Id::Topic(_) if action != Action::Changed => self.whole_topics.extend(topic()),
-            Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 && change.risks.is_empty() => {
-                if self.whole_topics.contains(&*resource.name) {
-                    return;
-                }
+            Id::Config(resource, _)
+                if change.risks.is_empty()
+                    && resource.kind == ConfigResourceType::TOPIC.0
+                    && self.whole_topics.contains(&*resource.name) =>
+            {
+                return;
             }
             _ => {}
         }

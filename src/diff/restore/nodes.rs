@@ -3,7 +3,7 @@
 use super::{Difference, Part, Restore, Step, by_hand, former};
 use crate::diff::Action;
 use crate::ids::NodeId;
-use crate::image::KRAFT_VERSION;
+use crate::image::{KRAFT_VERSION, Voter};
 use crate::kafka::levels::{CONTROLLERS_UNREGISTER, LevelText, METADATA_VERSION, downgrade_blocker};
 use crate::kafka::tools::{AdminCommand, FeatureUpdate};
 use crate::model::Value;
@@ -59,22 +59,27 @@ impl Restore<'_> {
                 if difference.became("fenced") {
                     self.note(Part::Nodes, difference, "it is fenced: start it");
                 }
-                self.of_file(difference);
+                self.registration(difference);
             }
         }
     }
 
-    /// Adds a note for the fields that a node reports at startup.
-    fn of_file(&mut self, difference: &Difference) {
-        let told = |name: &str| {
-            ["endpoints", "features", "logDirs", "rack"]
-                .iter()
-                .any(|group| name == *group || name.starts_with(&format!("{group}.")))
-        };
-        let former = former(difference, told);
+    /// Adds a note for the fields that a node reports itself.
+    fn registration(&mut self, difference: &Difference) {
+        let has_note = |name: &str| name == "decommissioned" || (name == "fenced" && difference.became(name));
+        let former = former(difference, |name| !has_note(name));
         if !former.is_empty() {
-            self.note(Part::Nodes, difference, format!("set by its configuration and release: {former}"));
+            self.note(Part::Nodes, difference, format!("reported by the node itself: {former}"));
         }
+    }
+
+    /// Whether all voters of the first state still are. Otherwise removing the new ones may leave no majority.
+    fn has_former_voters(&self) -> bool {
+        let [before, after] =
+            [self.before, self.after].map(|image| image.quorum().voters().map_or(&[][..], |set| &set.voters));
+        let is_left =
+            |voter: &Voter| after.iter().any(|other| (other.id, other.directory) == (voter.id, voter.directory));
+        !before.is_empty() && before.iter().all(is_left)
     }
 
     pub(super) fn controller(&mut self, difference: &Difference, id: i32) {
@@ -87,7 +92,8 @@ impl Restore<'_> {
                 );
                 // Levels are raised before this step, and lowered after it.
                 let levels = [self.before, self.after].map(|image| image.features().metadata_version());
-                if levels.into_iter().flatten().any(|(level, _)| level >= CONTROLLERS_UNREGISTER) {
+                let stays_voter = self.after.quorum().voter_ids().contains(&NodeId(id)) && !self.has_former_voters();
+                if !stays_voter && levels.into_iter().flatten().any(|(level, _)| level >= CONTROLLERS_UNREGISTER) {
                     self.step(Part::NewNodes, Step::destroy(AdminCommand::UnregisterController(NodeId(id))));
                 }
             }
@@ -103,7 +109,7 @@ impl Restore<'_> {
                         format!("it was decommissioned before; on patched Kafka run {command}"),
                     );
                 }
-                self.of_file(difference);
+                self.registration(difference);
             }
         }
     }
@@ -111,7 +117,17 @@ impl Restore<'_> {
     pub(super) fn voter(&mut self, difference: &Difference, id: i32) {
         match (difference.action, difference.field("directoryId").and_then(|field| field.after.as_ref())) {
             (Action::Added, Some(Value::Uuid(directory))) => {
-                self.step(Part::Voters, Step::destroy(AdminCommand::RemoveController(NodeId(id), *directory)));
+                let remove = AdminCommand::RemoveController(NodeId(id), *directory);
+                if self.has_former_voters() {
+                    self.step(Part::Voters, Step::destroy(remove));
+                } else {
+                    let command = by_hand(&remove);
+                    self.note(
+                        Part::Voters,
+                        difference,
+                        format!("it is new; once the former voters are back, run {command}"),
+                    );
+                }
             }
             (Action::Removed, _) => {
                 let command = by_hand(&AdminCommand::AddController);

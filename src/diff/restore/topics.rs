@@ -6,7 +6,7 @@ use crate::ids::Uuid;
 use crate::image::{Image, Partition, Topic};
 use crate::kafka::tools::{AdminCommand, TopicLayout};
 use crate::model::Id;
-use crate::text::{Thousands, counted};
+use crate::text::counted;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
@@ -20,8 +20,8 @@ pub(super) struct Topics {
     by_name: BTreeMap<String, Change>,
     /// Paths of topics that are not reachable by name.
     contested: BTreeSet<String>,
-    /// The number of partitions that differ only in fields that no command can set.
-    follow: u64,
+    /// Whether any partition differs.
+    has_partitions: bool,
 }
 
 /// The differences for one topic name.
@@ -35,7 +35,6 @@ struct Change {
     surplus: BTreeSet<i32>,
     moved: BTreeSet<i32>,
     lead: BTreeSet<i32>,
-    directories: u64,
 }
 
 /// Longer replica assignments are passed in a file, because the OS limits argument length.
@@ -58,28 +57,16 @@ impl Topics {
 
     pub(super) fn partition(&mut self, difference: &Difference, topic: Uuid, number: i32) {
         let differs = |names: &[&str]| names.iter().any(|name| difference.field(name).is_some());
-        let moved = differs(&["replicas", "addingReplicas", "removingReplicas"]);
-        let (lead, directories) = (differs(&["leader"]), differs(&["directories"]));
+        self.has_partitions = true;
         let Some(change) = self.change(difference, topic) else {
             return;
         };
         match difference.action {
             Action::Removed => change.missing = true,
-            Action::Added => {
-                change.surplus.insert(number);
-            }
+            Action::Added => _ = change.surplus.insert(number),
             _ => {
-                if moved {
-                    change.moved.insert(number);
-                } else if directories {
-                    change.directories = change.directories.saturating_add(1);
-                }
-                if lead {
-                    change.lead.insert(number);
-                }
-                if !moved && !lead && !directories {
-                    self.follow = self.follow.saturating_add(1);
-                }
+                change.moved.extend(differs(&["replicas", "addingReplicas", "removingReplicas"]).then_some(number));
+                change.lead.extend(differs(&["leader"]).then_some(number));
             }
         }
     }
@@ -103,7 +90,7 @@ impl Topics {
             }
             let Some(old) = old else {
                 if change.own && INTERNAL.contains(&&*name) {
-                    let words = "an internal topic that the brokers have created since, and that clients depend on";
+                    let words = "the brokers have created this internal topic since: it stays with its configs, as clients need it";
                     step(Part::Lost, note(words.to_owned()));
                 } else if change.own {
                     step(Part::NewTopics, Step::destroy(AdminCommand::DeleteTopic(name.clone())));
@@ -122,13 +109,6 @@ impl Topics {
             if !change.surplus.is_empty() {
                 let more = counted(change.surplus.len(), "partition", "partitions");
                 step(Part::Lost, note(format!("it has gained {more}, and Kafka cannot remove partitions")));
-            }
-            if change.directories > 0 {
-                let count = Thousands(change.directories);
-                let words = format!(
-                    "the log directories of {count} partitions: the metadata has ids, but the tools need paths"
-                );
-                step(Part::Lost, note(words));
             }
             assigned.extend(&change.moved);
             for partition in old.partitions() {
@@ -160,10 +140,10 @@ impl Topics {
             let file = format!("{{\"partitions\":[\n{}\n]}}\n", partitions.collect::<Vec<_>>().join(",\n"));
             step(Part::Leaders, Step::run_with_file(AdminCommand::ElectPreferred(FILE.to_owned()), file));
         }
-        if self.follow > 0 {
-            let count = Thousands(self.follow);
-            let words = format!("the ISR and ELR of {count} partitions, which depend on their brokers");
-            step(Part::Lost, Step::Note("/image/topics".to_owned(), words));
+        if self.has_partitions {
+            let words = "the ISR, ELR, recovery state and log directories of partitions, and the leaders of those that are \
+                         created, moved or were offline: the controller and the brokers decide these";
+            step(Part::Lost, Step::Note("/image/topics".to_owned(), words.to_owned()));
         }
     }
 }

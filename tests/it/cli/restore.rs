@@ -240,6 +240,8 @@ fn every_kind_of_change_is_undone_by_the_tool_for_it() {
                 &format!("@ remove-controller --controller-id 3003 --controller-directory-id {}", Uuid([4; 16])),
             )],
         ),
+        // The only voter is new: Kafka refuses to remove it, or to unregister it.
+        (vec![feature("metadata.version", 33), controller(3003, 3, false), voters(&[(3003, 4, "c3")])], vec![]),
     ] {
         let script = script(&cluster(), &after(change), &[]);
         let (made, told) = calls(&script, &[("DELETE", "yes")]);
