@@ -142,8 +142,18 @@ impl Page {
         self.blocks.append(&mut other.blocks);
     }
 
-    /// The lines at a width in columns. Without one nothing is wrapped, as for a pipe.
+    /// The lines at a width in columns. Without one nothing is wrapped, as for a pipe. A command that is too
+    /// wide is continued with backslashes, since a pane would cut it off.
     pub fn lines(&self, width: Option<usize>) -> Vec<Line> {
+        self.lay_out(width, true)
+    }
+
+    /// Like [`Page::lines`], but each command stays on one line. A terminal folds it, and it can be pasted as it is.
+    pub fn terminal_lines(&self, width: Option<usize>) -> Vec<Line> {
+        self.lay_out(width, false)
+    }
+
+    fn lay_out(&self, width: Option<usize>, wraps_commands: bool) -> Vec<Line> {
         let mut lines = Vec::new();
         for block in &self.blocks {
             match block {
@@ -152,7 +162,7 @@ impl Page {
                     lines.extend(wrapped.into_iter().map(|line| Line { pieces: vec![(*tone, line)], leads_to: None }));
                 }
                 Block::Head(row, name) => headed(row, name, width, &mut lines),
-                Block::Rows(blanks, rows) => laid_out(*blanks, rows, width, &mut lines),
+                Block::Rows(blanks, rows) => laid_out(*blanks, rows, width, wraps_commands, &mut lines),
                 Block::Table(rows) => aligned(rows, &mut lines),
             }
         }
@@ -190,7 +200,7 @@ fn headed(row: &Row, name: &str, width: Option<usize>, lines: &mut Vec<Line>) {
     }
 }
 
-fn laid_out(blanks: usize, rows: &[Row], width: Option<usize>, lines: &mut Vec<Line>) {
+fn laid_out(blanks: usize, rows: &[Row], width: Option<usize>, wraps_commands: bool, lines: &mut Vec<Line>) {
     // In a narrow terminal the words need the room more than the labels do.
     let most = width.map_or(usize::MAX, |width| (width.saturating_mul(2) / 5).clamp(LABEL.0, LABEL.1));
     let labels: Vec<String> = rows.iter().map(|row| shortened(&escape(&row.label), most)).collect();
@@ -200,6 +210,7 @@ fn laid_out(blanks: usize, rows: &[Row], width: Option<usize>, lines: &mut Vec<L
     for (row, label) in rows.iter().zip(labels) {
         let mut label = label.as_str();
         let wrap = if row.is_command { wrap::command } else { wrapped };
+        let room = if row.is_command && !wraps_commands { usize::MAX } else { room };
         for words in wrap(&escape_sentence(&row.words), room) {
             let label =
                 (Some(Tone::Quiet), format!("{:blanks$}{}  ", "", PadRight(std::mem::take(&mut label), widest)));

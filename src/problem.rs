@@ -65,11 +65,47 @@ pub struct Problem {
 /// A count of the partitions that a problem affects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Consequence {
-    /// In a word or two: `offline`.
-    pub what: &'static str,
+    pub kind: ConsequenceKind,
     pub partitions: u64,
     /// The first affected partition, if known.
     pub first: Option<String>,
+}
+
+/// What a problem does to partitions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ConsequenceKind {
+    /// They have no leader.
+    Offline,
+    /// They are below min.insync.replicas, and refuse writes with acks=all.
+    TooFewInSync,
+    /// They have replicas that are out of sync.
+    OutOfSync,
+    /// Their leader is fenced or not registered.
+    LeaderDown,
+    /// They have fewer replicas than min.insync.replicas.
+    TooFewReplicas,
+    /// They have a replica on a broker that is down.
+    ReplicaDown,
+    /// Their directories would be renamed to `-stray`.
+    Strayed,
+    /// Some of a rule's partitions, counted under a label that only people read.
+    Group(&'static str),
+}
+
+impl ConsequenceKind {
+    /// A few words for people: `offline`.
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Offline => "offline",
+            Self::TooFewInSync => "too few in sync",
+            Self::OutOfSync => "out of sync",
+            Self::LeaderDown => "led by it",
+            Self::TooFewReplicas => "too few replicas",
+            Self::ReplicaDown => "a replica is down",
+            Self::Strayed => "may become strays",
+            Self::Group(label) => label,
+        }
+    }
 }
 
 /// A suggested action.
@@ -151,6 +187,8 @@ pub struct Evidence {
     pub count: u64,
     /// The first few objects.
     pub objects: Vec<Witness>,
+    /// Whether the problem's summary already describes the only object.
+    pub is_in_summary: bool,
 }
 
 /// An object that a problem affects. Names from the input are not escaped.
@@ -266,6 +304,11 @@ impl Problem {
     pub fn evidence(mut self, evidence: Evidence) -> Self {
         self.evidence = Some(evidence);
         self
+    }
+
+    /// The consequence of this kind, if it has one.
+    pub fn consequence(&self, kind: ConsequenceKind) -> Option<&Consequence> {
+        self.consequences.iter().find(|consequence| consequence.kind == kind)
     }
 
     /// Adds a fix.

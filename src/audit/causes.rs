@@ -2,56 +2,71 @@
 
 use super::{Context, Standing};
 use crate::error::Place;
-use crate::problem::{Code, Consequence, Problem, Problems, Severity};
+use crate::problem::{Code, Consequence, ConsequenceKind, Problem, Problems, Severity};
 
 /// Whether an effect follows from a cause.
 type Holds = fn(&Context<'_>, &Problem, &Problem) -> bool;
 
-/// Effect, cause, and the label under which the cause counts its partitions.
-const LINKS: &[(&str, &str, Option<&str>, Holds)] = &[
-    ("failed-elections", "server-properties", None, |_, _, _| true),
-    ("failed-elections", "lost-majority", None, |_, _, _| true),
-    ("failed-elections", "unfollowed-leader", None, |_, _, _| true),
-    ("unavailable-partition", "broker-down", Some("led by it"), is_led_by_starting),
-    ("unavailable-partition", "unregistered-broker", Some("led by it"), is_led_by_nobody),
-    ("under-replicated-partition", "recovering-partition", Some("out of sync"), has_all_of),
-    ("under-replicated-partition", "lost-directory", Some("out of sync"), has_all_of),
-    ("under-replicated-partition", "removed-directory", Some("out of sync"), has_all_of),
-    ("offline-partition", "lost-directory", Some("offline"), has_all_of),
-    ("offline-partition", "removed-directory", Some("offline"), has_all_of),
-    ("under-replicated-partition", "under-min-isr", Some("out of sync"), |_, _, cause| {
-        cause.consequences.iter().all(|follows| follows.what != super::rules::FEW_REPLICAS)
+/// The kinds of consequence under which a cause counts the partitions of another rule.
+const SYMPTOMS: [(ConsequenceKind, Code); 4] = [
+    (ConsequenceKind::Offline, Code::OFFLINE_PARTITION),
+    (ConsequenceKind::TooFewInSync, Code::UNDER_MIN_ISR),
+    (ConsequenceKind::OutOfSync, Code::UNDER_REPLICATED_PARTITION),
+    (ConsequenceKind::LeaderDown, Code::UNAVAILABLE_PARTITION),
+];
+
+impl Consequence {
+    /// The rule that would report these partitions if they had no known cause.
+    pub fn code(&self) -> Option<Code> {
+        SYMPTOMS.iter().find(|(kind, _)| *kind == self.kind).map(|(_, code)| *code)
+    }
+}
+
+/// Effect, cause, and when the one follows from the other.
+const LINKS: &[(Code, Code, Holds)] = &[
+    (Code::FAILED_ELECTIONS, Code::SERVER_PROPERTIES, |_, _, _| true),
+    (Code::FAILED_ELECTIONS, Code::LOST_MAJORITY, |_, _, _| true),
+    (Code::FAILED_ELECTIONS, Code::UNFOLLOWED_LEADER, |_, _, _| true),
+    (Code::UNAVAILABLE_PARTITION, Code::BROKER_DOWN, is_led_by_starting),
+    (Code::UNAVAILABLE_PARTITION, Code::UNREGISTERED_BROKER, is_led_by_nobody),
+    (Code::UNDER_REPLICATED_PARTITION, Code::RECOVERING_PARTITION, has_all_of),
+    (Code::UNDER_REPLICATED_PARTITION, Code::LOST_DIRECTORY, has_all_of),
+    (Code::UNDER_REPLICATED_PARTITION, Code::REMOVED_DIRECTORY, has_all_of),
+    (Code::OFFLINE_PARTITION, Code::LOST_DIRECTORY, has_all_of),
+    (Code::OFFLINE_PARTITION, Code::REMOVED_DIRECTORY, has_all_of),
+    (Code::UNDER_REPLICATED_PARTITION, Code::UNDER_MIN_ISR, |_, _, cause| {
+        cause.consequence(ConsequenceKind::TooFewReplicas).is_none()
     }),
 ];
 
 /// Rules about transient conditions, which are unreliable if the end of the log is missing.
-const PASSING: [&str; 6] = [
-    "broker-down",
-    "offline-partition",
-    "under-min-isr",
-    "under-replicated-partition",
-    "stuck-shutdown",
-    "flapping-node",
+const PASSING: [Code; 6] = [
+    Code::BROKER_DOWN,
+    Code::OFFLINE_PARTITION,
+    Code::UNDER_MIN_ISR,
+    Code::UNDER_REPLICATED_PARTITION,
+    Code::STUCK_SHUTDOWN,
+    Code::FLAPPING_NODE,
 ];
 
 /// Links each problem to its cause.
 pub(super) fn link(all: &mut [Problem], read: &Problems, context: &Context<'_>) {
-    for &(effect, cause, what, holds) in LINKS {
-        let find = |id: &str| all.iter().position(|problem| problem.code.as_str() == id && problem.because.is_none());
+    for &(effect, cause, holds) in LINKS {
+        let find = |code| all.iter().position(|problem| problem.code == code && problem.because.is_none());
         let (Some(at), Some(by)) = (find(effect), find(cause)) else { continue };
         let (Some(effect), Some(cause)) = (all.get(at), all.get(by)) else { continue };
         if !holds(context, effect, cause) {
             continue;
         }
         let found = effect.evidence.as_ref();
-        let counted = what.map(|what| Consequence {
-            what,
+        let counted = SYMPTOMS.iter().find(|(_, code)| *code == effect.code).map(|&(kind, _)| Consequence {
+            kind,
             partitions: found.map_or(0, |found| found.count),
             first: found.and_then(|found| found.objects.first()).map(|first| first.object.clone()),
         });
         let (place, why) = (cause.place.clone(), cause.summary.clone());
         if let (Some(cause), Some(counted)) = (all.get_mut(by), counted)
-            && cause.consequences.iter().all(|known| known.what != counted.what)
+            && cause.consequence(counted.kind).is_none()
         {
             cause.consequences.push(counted);
         }
@@ -60,7 +75,7 @@ pub(super) fn link(all: &mut [Problem], read: &Problems, context: &Context<'_>) 
         }
     }
     if let Some(end) = read.kept().iter().find(|problem| problem.code == Code::MissingEnd && problem.lost.is_some()) {
-        for problem in all.iter_mut().filter(|problem| PASSING.contains(&problem.code.as_str())) {
+        for problem in all.iter_mut().filter(|problem| PASSING.contains(&problem.code)) {
             follows(problem, end.place.clone(), "this may have changed in the missing records".to_owned());
         }
     }
@@ -99,7 +114,7 @@ fn has_all_of(_: &Context<'_>, effect: &Problem, cause: &Problem) -> bool {
 
 /// Attributes `unregistered-broker` problems to the snapshot that lacks the brokers.
 pub(super) fn lacks_broker(all: &mut [Problem], snapshot: &Problem) {
-    for problem in all.iter_mut().filter(|problem| problem.code.as_str() == "unregistered-broker") {
+    for problem in all.iter_mut().filter(|problem| problem.code == Code::UNREGISTERED_BROKER) {
         follows(problem, snapshot.place.clone(), snapshot.summary.clone());
     }
 }

@@ -12,10 +12,10 @@ use crate::analysis::{EffectiveConfigs, MinIsr, Setting, UncleanElections, admin
 use crate::ids::{NodeId, Timestamp, Uuid};
 use crate::image::{Image, Partition, State, Topic};
 use crate::kafka::features::ELR_VERSION;
-use crate::kafka::levels;
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};
 use crate::kafka::tools::AdminCommand;
 use crate::log::{Log, QuorumState, ServerProperties};
+use crate::model::Id;
 use crate::preflight::{Cluster, Given};
 use crate::problem::{Code, Command, Problem, Problems};
 use crate::source::RecordRef;
@@ -160,17 +160,10 @@ impl<'a> Context<'a> {
 
     /// Formats a record's time as `at 2026-01-01 00:00:00 UTC`.
     pub fn at(&self, record: RecordRef) -> String {
-        let since = self.since(record);
-        match since.strip_prefix("since before") {
-            Some(time) => format!("before{time}"),
-            None => since.replacen("since", "at", 1),
+        match self.log().origin(record) {
+            Some(origin) => format!("{} {}", if origin.in_checkpoint { "before" } else { "at" }, Utc(origin.time)),
+            None => "at an unknown time".to_owned(),
         }
-    }
-
-    /// Whether brokers report the directories of replicas (metadata.version 3.7-IV2 and later).
-    pub fn places_directories(&self) -> bool {
-        let level = self.image().features().metadata_version();
-        level.is_some_and(|(level, _)| level >= levels::DIRECTORIES)
     }
 
     /// Returns a broker config value that is safe to display. Redacts secrets, and values from records without a valid
@@ -188,6 +181,17 @@ impl<'a> Context<'a> {
     /// The command line of an admin tool, with the addresses of this cluster.
     pub fn command(&self, command: AdminCommand) -> Command {
         command.command(&admin_endpoints(self.image()))
+    }
+
+    /// Our own command that shows the history of an object in this log.
+    pub fn history_command(&self, object: &Id) -> Command {
+        let path = self.log().folder().unwrap_or(self.log().path()).to_string_lossy();
+        Command::local(["kraftlens", "history", &path, &object.notation(object.topic_name(self.image()))])
+    }
+
+    /// Whether any broker is fenced. If so, the rule that reports it also counts the partitions in [`Self::down`].
+    pub fn has_fenced_broker(&self) -> bool {
+        self.image().cluster().brokers().values().any(|broker| broker.fenced)
     }
 
     pub fn registration(&self, broker: i32) -> Option<RecordRef> {

@@ -1,11 +1,12 @@
 //! Collects the objects that violate a rule: counts all of them and keeps the first few.
 
 use super::baseline::Accepted;
-use super::rules::OF_KINDS;
-use super::{Parameters, Rule, commands};
+use super::{Check, Context, Parameters, Rule, Shortage, Summary};
+use crate::analysis::admin_endpoints;
 use crate::image::{Image, place};
-use crate::model::Id;
-use crate::problem::{Code, Consequence, Evidence, Fix, Problem, Severity, Witness};
+use crate::kafka::tools::AdminCommand;
+use crate::model::{Id, Kind};
+use crate::problem::{Consequence, ConsequenceKind, Evidence, Fix, Problem, Severity, Witness};
 use crate::source::RecordRef;
 use crate::text::{Thousands, listed};
 use std::path::Path;
@@ -24,7 +25,8 @@ pub struct Violations<'a> {
     of: Option<u64>,
     severity: Severity,
     headline: Option<String>,
-    says: [&'static str; 2],
+    says: Summary,
+    kafka: Option<&'static str>,
     /// The first objects.
     ids: Vec<Id>,
 }
@@ -32,8 +34,8 @@ pub struct Violations<'a> {
 impl<'a> Violations<'a> {
     /// The default number of objects listed per problem.
     pub const NAMED: usize = 100;
-    /// How many ids are kept for filling in commands: as many as a sentence lists.
-    const IDS: usize = 8;
+    /// How many objects are named in a summary, and get a command of their own.
+    const IDS: usize = 3;
 
     pub(super) fn new(rule: &'static Rule, image: &'a Image, parameters: &'a Parameters) -> Self {
         Self {
@@ -49,6 +51,7 @@ impl<'a> Violations<'a> {
             severity: rule.code.severity,
             headline: None,
             says: rule.says,
+            kafka: None,
             ids: Vec::new(),
         }
     }
@@ -82,7 +85,7 @@ impl<'a> Violations<'a> {
 
     fn add_named(&mut self, tell: impl FnOnce() -> ((String, String), Option<RecordRef>, String)) -> bool {
         let room = self.evidence.objects.len() < self.limit;
-        if room || self.known.is_some() {
+        if room || self.known.is_some() || self.evidence.count < Self::IDS as u64 {
             let ((object, path), record, what) = tell();
             if self.known.is_some_and(|known| known.objects.contains(&path)) {
                 self.accepted = self.accepted.saturating_add(1);
@@ -125,15 +128,15 @@ impl<'a> Violations<'a> {
         self.evidence.count = self.evidence.count.saturating_add(count);
     }
 
-    /// Counts the most recently added partition under a short label, such as "offline".
-    pub fn count_part(&mut self, what: &'static str) {
-        self.count_parts(what, 1);
+    /// Counts the most recently added partition under a kind of consequence.
+    pub fn count_part(&mut self, kind: ConsequenceKind) {
+        self.count_parts(kind, 1);
     }
 
-    fn count_parts(&mut self, what: &'static str, partitions: u64) {
-        match self.consequences.iter_mut().find(|follows| follows.what == what) {
+    fn count_parts(&mut self, kind: ConsequenceKind, partitions: u64) {
+        match self.consequences.iter_mut().find(|follows| follows.kind == kind) {
             Some(follows) => follows.partitions = follows.partitions.saturating_add(partitions),
-            None => self.follows(what, partitions, None),
+            None => self.follows(kind, partitions, None),
         }
     }
 
@@ -146,14 +149,14 @@ impl<'a> Violations<'a> {
         let room = Self::IDS.saturating_sub(self.ids.len());
         self.ids.extend(next.ids.into_iter().take(room));
         for follows in next.consequences {
-            self.count_parts(follows.what, follows.partitions);
+            self.count_parts(follows.kind, follows.partitions);
         }
     }
 
     /// Records a consequence: the number of affected partitions and the name of the first.
-    pub fn follows(&mut self, what: &'static str, partitions: u64, first: Option<String>) {
+    pub fn follows(&mut self, kind: ConsequenceKind, partitions: u64, first: Option<String>) {
         if partitions > 0 {
-            self.consequences.push(Consequence { what, partitions, first });
+            self.consequences.push(Consequence { kind, partitions, first });
         }
     }
 
@@ -162,9 +165,31 @@ impl<'a> Violations<'a> {
         self.fixes.push(fix);
     }
 
-    /// Adds a specific fix step. Steps replace the rule's general advice.
-    pub fn step(&mut self, when: impl Into<Option<&'static str>>, what: impl Into<String>) {
-        self.fixes.push(Fix::new(what).when(when));
+    /// Adds the rule's general advice as a fix.
+    pub fn advise(&mut self) {
+        self.fix(Fix::new(self.rule.advice));
+    }
+
+    /// Adds a fix for each of the first few objects for which `fix` returns an action and its command.
+    pub fn fix_each(
+        &mut self,
+        when: impl Into<Option<&'static str>>,
+        fix: impl Fn(&Id) -> Option<(String, AdminCommand)>,
+    ) {
+        let (when, before) = (when.into(), self.fixes.len());
+        for (action, command) in self.ids.iter().filter_map(fix) {
+            self.fixes.push(Fix::new(action).when(when).command(command.command(&admin_endpoints(self.image))));
+        }
+        if self.fixes.len() > before && self.evidence.count > self.ids.len() as u64 {
+            self.fix(Fix::new("do the same for the others").when(when));
+        }
+    }
+
+    /// Runs the `fixes` of a partition rule.
+    pub(super) fn add_partition_fixes(&mut self, context: &Context<'_>) {
+        if let Check::Partitions { fixes: Some(fixes), .. } = self.rule.check {
+            fixes(context, self);
+        }
     }
 
     /// Overrides the rule's severity.
@@ -177,8 +202,40 @@ impl<'a> Violations<'a> {
         self.headline = Some(words);
     }
 
-    /// Overrides the rule's singular and plural summary phrases.
-    pub fn says(&mut self, says: [&'static str; 2]) {
+    /// Like `headline`, for a summary that makes the object's description redundant.
+    pub fn full_headline(&mut self, summary: String) {
+        self.headline(summary);
+        self.evidence.is_in_summary = true;
+    }
+
+    /// Sets what Kafka does about it.
+    pub fn kafka(&mut self, behavior: &'static str) {
+        self.kafka = Some(behavior);
+    }
+
+    /// Records what brokers that are down or unreachable do to partitions that still have a leader.
+    pub fn short_of_replicas(&mut self, shortage: Shortage) {
+        self.follows(ConsequenceKind::TooFewInSync, shortage.read_only, None);
+        self.follows(ConsequenceKind::OutOfSync, shortage.out_of_sync, None);
+    }
+
+    /// The first few objects.
+    pub fn ids(&self) -> &[Id] {
+        &self.ids
+    }
+
+    /// Adds a fix for the partitions that were counted under `kind`, and the general advice for any others.
+    pub fn fix_part(&mut self, kind: ConsequenceKind, action: &str) {
+        let Some(part) = self.consequences.iter().find(|follows| follows.kind == kind) else { return };
+        if part.partitions >= self.evidence.count {
+            return self.fix(Fix::new(action));
+        }
+        self.fix(Fix::new(action).when(kind.label()));
+        self.advise();
+    }
+
+    /// Overrides the rule's summary.
+    pub fn says(&mut self, says: Summary) {
         self.says = says;
     }
 
@@ -206,78 +263,38 @@ impl<'a> Violations<'a> {
         if self.evidence.count == 0 || self.is_accepted() {
             return None;
         }
-        let [one, many] = self.says;
-        let says = if self.evidence.count == 1 { one } else { many };
-        let count = Thousands(self.evidence.count);
-        let own = self.headline.take().filter(|_| self.evidence.count == 1).or_else(|| self.named(says));
-        let summary = match (self.of, says.split_once(' ')) {
-            _ if own.is_some() => own.unwrap_or_default(),
-            (Some(all), Some((what, so))) if all > self.evidence.count => {
-                format!("{count} {what} of {} {so}", Thousands(all))
-            }
-            _ => format!("{count} {says}"),
-        };
-        let first = self.evidence.objects.first();
-        let place = first.map(|first| first.place.clone()).unwrap_or_default();
-        let code = Code::Rule(self.rule.code);
+        self.evidence.is_in_summary &= self.evidence.count == 1;
+        let summary = self.headline.take().filter(|_| self.evidence.count == 1).unwrap_or_else(|| self.summary());
         if self.fixes.is_empty() {
             self.advise();
         }
-        let mut problem = Problem::new(code, place, summary).severity(self.severity).evidence(self.evidence);
-        (problem.consequences, problem.fixes) = (self.consequences, self.fixes);
-        Some(problem)
+        let place = self.evidence.objects.first().map(|first| first.place.clone()).unwrap_or_default();
+        let problem = Problem::new(self.rule.code(), place, summary).severity(self.severity).evidence(self.evidence);
+        Some(Problem {
+            kafka: self.kafka.map(str::to_owned),
+            consequences: self.consequences,
+            fixes: self.fixes,
+            ..problem
+        })
     }
 
-    /// Adds the rule's advice, one step per sentence.
-    pub(super) fn advise(&mut self) {
-        let of_kind = OF_KINDS.iter().find_map(|(rule, (kind, advice))| {
-            let follows = self.consequences.iter().find(|follows| follows.what == *kind)?;
-            (rule.code == self.rule.code).then_some((*kind, *advice, follows.partitions))
-        });
-        if let Some((kind, advice, count)) = of_kind {
-            let is_all = count >= self.evidence.count;
-            let what = commands::filled(advice, &self.ids, self.image);
-            self.step((!is_all).then_some(kind), what);
-            if is_all {
-                return;
+    /// `orders-0 has no leader`, `brokers 1 and 2 are down`, `17 of 19 partitions have no leader`.
+    fn summary(&self) -> String {
+        let (count, is_one) = (Thousands(self.evidence.count), self.evidence.count == 1);
+        let (Summary::Counted([one, many]) | Summary::Named(_, [one, many])) = self.says;
+        let (phrase, s) = if is_one { (one, "") } else { (many, "s") };
+        let Summary::Named(noun, _) = self.says else { return format!("{count} {phrase}") };
+        // Brokers and controllers are only named if they are not mixed.
+        let kind = self.ids.first().map(Id::kind).filter(|kind| self.ids.iter().all(|id| id.kind() == *kind));
+        let names: Vec<String> = self.ids.iter().map(|id| id.name(id.topic_name(self.image))).collect();
+        let subject = match (kind.filter(|_| names.len() as u64 == self.evidence.count), self.of) {
+            (Some(Kind::Partition), _) => listed(&names),
+            (Some(kind @ (Kind::Broker | Kind::Controller | Kind::Voter | Kind::Topic)), _) => {
+                format!("{}{s} {}", kind.name(), listed(&names))
             }
-        }
-        for what in self.rule.advice.split_inclusive(". ") {
-            let what = commands::filled(what.trim_end(), &self.ids, self.image);
-            for sentence in what.split_inclusive(". ").map(str::trim_end) {
-                // A full stop would be pasted with the command.
-                let has_command = sentence.contains(" --bootstrap-");
-                self.step(None, sentence.strip_suffix('.').filter(|_| has_command).unwrap_or(sentence));
-            }
-        }
-    }
-
-    /// Adds a step that repeats the last one for other objects.
-    pub(super) fn repeat_for(&mut self, others: &[impl std::fmt::Display]) {
-        if !others.is_empty() {
-            self.step("then", format!("do the same for {}", listed(others)));
-        }
-    }
-
-    /// A summary that names the objects, if there are few: `orders-0 has no leader`, `brokers 1 and 2 are down`.
-    fn named(&self, says: &str) -> Option<String> {
-        const NAMED: usize = 3;
-        let (noun, so) = says.split_once(' ')?;
-        let objects = &self.evidence.objects;
-        if objects.len() > NAMED || objects.len() as u64 != self.evidence.count {
-            return None;
-        }
-        let names: Vec<&str> = objects.iter().map(|object| &*object.object).collect();
-        let kind = match noun.trim_end_matches('s') {
-            "partition" => return Some(format!("{} {so}", listed(&names))),
-            // Say "broker" or "controller" instead of "node".
-            "node" => names.first()?.split(' ').next()?,
-            kind @ ("broker" | "controller" | "topic") => kind,
-            _ => return None,
+            (_, Some(all)) if all > self.evidence.count => format!("{count} of {} {noun}s", Thousands(all)),
+            _ => format!("{count} {noun}{s}"),
         };
-        let names = names.iter().map(|name| name.strip_prefix(kind)?.strip_prefix(' '));
-        let names: Vec<&str> = names.collect::<Option<_>>()?;
-        let many = if names.len() == 1 { "" } else { "s" };
-        Some(format!("{kind}{many} {} {so}", listed(&names)))
+        format!("{subject} {phrase}")
     }
 }

@@ -10,8 +10,8 @@ mod baseline;
 mod brokers;
 mod by_id;
 mod causes;
-mod commands;
 mod context;
+mod fixes;
 mod hits;
 mod look;
 mod marks;
@@ -24,8 +24,6 @@ pub use crate::image::Standing;
 pub use acls::{Acl, Acls};
 pub use baseline::{Baseline, NotABaseline};
 pub use brokers::{Brokers, Directory};
-#[cfg(feature = "cli")]
-pub(crate) use commands::{add_controller, quorum_server};
 pub use context::{Context, Parameters};
 pub use hits::Violations;
 pub use look::{Effort, look};
@@ -33,13 +31,13 @@ pub use marks::{Marking, Marks};
 pub use partitions::{Case, Lacks, Placement, Placements, Shortage};
 pub use past::{Befallen, PastOfPartitions};
 pub use reported::{Deviation, Drift, Reported, Said, Shadowed};
-pub use rules::{REPLICA_DOWN, RULES};
+pub use rules::RULES;
 
 use crate::activity::Shutdown;
 use crate::ids::{NodeId, Timestamp, Uuid};
 use crate::image::{Change, Hears, Observer, Pass, Progress, State};
 use crate::log::{Base, Log};
-use crate::problem::{Code, Count, Fix, Problem, Problems, RuleCode, Severity};
+use crate::problem::{Code, ConsequenceKind, Count, Fix, Problem, Problems, RuleCode, Severity};
 use crate::source::RecordRef;
 use crate::verify::check_epochs;
 use std::sync::Arc;
@@ -51,15 +49,33 @@ pub struct Rule {
     pub code: RuleCode,
     /// A few words, without a full stop: "Partitions without a leader".
     pub title: &'static str,
-    /// The singular and plural phrase that follows the count: "partition has no leader", "partitions have no leader".
-    pub says: [&'static str; 2],
+    pub says: Summary,
     /// What it means for the cluster, in whole sentences. Mentions if Kafka's tools count differently.
     pub meaning: &'static str,
-    /// What to do, in whole sentences.
+    /// What to do in general, in whole sentences. It may name a tool, but command lines belong in fixes.
     pub advice: &'static str,
     /// Where Kafka defines it: classes, KIPs, configs.
     pub kafka: &'static str,
+    /// What Kafka logs because of it; see [`Code::messages`].
+    pub messages: &'static [&'static str],
     pub check: Check,
+}
+
+impl Rule {
+    /// The code of its problems.
+    pub const fn code(&self) -> Code {
+        Code::Rule(self.code)
+    }
+}
+
+/// How a rule's problem is summarized, with a singular and a plural phrase.
+#[derive(Clone, Copy, Debug)]
+pub enum Summary {
+    /// The count, then the phrase: "ACL duplicates an older one".
+    Counted([&'static str; 2]),
+    /// A few objects by name or many as a count of the noun, then the phrase. With "broker" and "are down", that is
+    /// "brokers 1 and 2 are down" or "12 brokers are down".
+    Named(&'static str, [&'static str; 2]),
 }
 
 /// How a rule is evaluated.
@@ -74,6 +90,8 @@ pub enum Check {
         tell: fn(&Case<'_>) -> (RecordRef, String),
         /// Categories of violations that are counted separately.
         parts: &'static [Part],
+        /// Adds fixes after the pass, in place of the rule's general advice.
+        fixes: Option<fn(&Context<'_>, &mut Violations<'_>)>,
     },
     /// Runs once, after the partition pass.
     State(fn(&Context<'_>, &mut Violations<'_>)),
@@ -81,8 +99,8 @@ pub enum Check {
     Log(fn() -> Box<dyn Watcher>),
 }
 
-/// A category of partitions: a label such as "without a leader", and its predicate.
-pub type Part = (&'static str, fn(&Case<'_>) -> bool);
+/// A category of partitions: its kind and its predicate.
+pub type Part = (ConsequenceKind, fn(&Case<'_>) -> bool);
 
 /// A rule that needs the history as well as the final state. It must do little work per change, and its memory use must
 /// not grow with the log.
@@ -186,24 +204,24 @@ impl Audit {
 /// Whether a problem concerns this copy (its files or disk) rather than the cluster. Excludes removed voters, which the
 /// comparison of copies reports.
 pub fn is_of_copy(problem: &Problem) -> bool {
-    let is_own = |(rule, _): &(&Rule, bool)| Code::Rule(rule.code) == problem.code;
+    let is_own = |(rule, _): &(&Rule, bool)| rule.code() == problem.code;
     !matches!(problem.code, Code::Rule(_))
-        || problem.code.as_str() != "removed-controller" && rules::OF_LOG_DIRS.iter().any(is_own)
+        || problem.code != Code::REMOVED_CONTROLLER && rules::OF_LOG_DIRS.iter().any(is_own)
 }
 
 /// Returns the rule for a code, or `None` for a read problem.
 pub fn rule(code: Code) -> Option<&'static Rule> {
-    RULES.iter().copied().find(|rule| Code::Rule(rule.code) == code)
+    RULES.iter().copied().find(|rule| rule.code() == code)
 }
 
 /// Whether a problem with this code means that there is no active controller, so that admin commands time out.
 pub fn means_no_leader(code: Code) -> bool {
-    rules::OF_NO_LEADER.iter().any(|rule| Code::Rule(rule.code) == code)
+    rules::OF_NO_LEADER.iter().any(|rule| rule.code() == code)
 }
 
 /// Whether a problem is only a setting that should be changed.
 pub fn is_setting(problem: &Problem) -> bool {
-    problem.severity < Severity::Error && rules::OF_SETTINGS.iter().any(|rule| Code::Rule(rule.code) == problem.code)
+    problem.severity < Severity::Error && rules::OF_SETTINGS.iter().any(|rule| rule.code() == problem.code)
 }
 
 /// Reads a log and detects a final shutdown, without running any rules.
@@ -248,8 +266,8 @@ pub fn audit_with_progress(log: &Arc<Log>, parameters: &Parameters, progress: &d
 /// If the shutdown began before the newest snapshot, repeats the audit from an earlier snapshot or the log alone.
 fn before_checkpoint(mut audit: Audit, parameters: &Parameters) -> Audit {
     /// Problems that every cluster has after a shutdown.
-    const OF_A_SHUTDOWN: [&str; 4] =
-        ["broker-down", "offline-partition", "under-min-isr", "under-replicated-partition"];
+    const OF_A_SHUTDOWN: [Code; 4] =
+        [Code::BROKER_DOWN, Code::OFFLINE_PARTITION, Code::UNDER_MIN_ISR, Code::UNDER_REPLICATED_PARTITION];
     let log = audit.state.image().log();
     let Some(found) = Shutdown::of(log).filter(|found| found.is_in_checkpoint(log)) else {
         return audit;
@@ -267,7 +285,7 @@ fn before_checkpoint(mut audit: Audit, parameters: &Parameters) -> Audit {
     if found.is_end(audit.state.image()) && audit.state.image().cluster().brokers().values().all(|broker| broker.fenced)
     {
         for problem in &mut audit.ruled {
-            if OF_A_SHUTDOWN.contains(&problem.code.as_str()) {
+            if OF_A_SHUTDOWN.contains(&problem.code) {
                 problem.severity = Severity::Info;
             }
         }
@@ -286,16 +304,16 @@ fn before_checkpoint(mut audit: Audit, parameters: &Parameters) -> Audit {
 fn already_down(log: &Log, shutdown: &Shutdown, parameters: &Parameters) -> Option<(Problem, State)> {
     let first = log.again(log.until(), Base::Earliest).ok()?.apply_from().plus(-1);
     let Audit { state, ruled, .. } = audit_to_end(&Arc::new(log.again(Some(first), Base::Newest).ok()?), parameters);
-    let mut down = ruled.into_iter().find(|p| p.code.as_str() == "broker-down" && p.severity > Severity::Info)?;
+    let mut down = ruled.into_iter().find(|p| p.code == Code::BROKER_DOWN && p.severity > Severity::Info)?;
     // The shutdown has already shrunk ISRs.
-    down.consequences.retain(|follows| follows.what == "offline");
+    down.consequences.retain(|follows| follows.kind == ConsequenceKind::Offline);
     let brokers = state.image().cluster().brokers();
     let is_separate = brokers.values().all(|broker| !broker.fenced || !shutdown.brokers.contains_key(&broker.id));
     is_separate.then_some((down, state))
 }
 
 fn wanted(parameters: &Parameters) -> Vec<&'static Rule> {
-    let wanted = |rule: &&Rule| parameters.wants(Code::Rule(rule.code));
+    let wanted = |rule: &&Rule| parameters.wants(rule.code());
     RULES.iter().copied().filter(wanted).collect()
 }
 
@@ -365,6 +383,7 @@ fn judge(
         context.reported = Reported::of(state.image(), context.members());
         context.acls = Acls::of(state.image());
     }
+    all.iter_mut().for_each(|hits| hits.add_partition_fixes(&context));
     for rule in wanted {
         if let Check::State(check) = rule.check {
             let mut hits = context.hits(rule);
@@ -381,12 +400,12 @@ fn judge(
     let mut ruled: Vec<Problem> = all.into_iter().filter_map(Violations::problem).collect();
     if let Some(missing) = context.missing {
         for problem in &mut ruled {
-            if rules::OF_ABSENCE.iter().any(|r| Code::Rule(r.code) == problem.code) {
+            if rules::OF_ABSENCE.iter().any(|r| r.code() == problem.code) {
                 doubt(problem, missing);
             }
         }
     }
-    let place = |code| RULES.iter().position(|rule| Code::Rule(rule.code) == code);
+    let place = |code| RULES.iter().position(|rule| rule.code() == code);
     ruled.sort_by_key(|problem| place(problem.code));
     causes::link(&mut ruled, state.problems(), &context);
     (ruled, accepted)

@@ -188,6 +188,10 @@ pub struct Placement<'a> {
     pub first_offline: Option<(&'a Topic, i32)>,
     /// Online partitions on which it is out of sync.
     pub out_of_sync: u64,
+    /// Partitions that had an unclean election while it was down. It truncates them when it starts.
+    pub overtaken: u64,
+    /// The first of them.
+    pub first_overtaken: Option<(&'a Topic, i32)>,
 }
 
 /// Partitions affected by brokers that are down or unreachable. Each counts once, however many brokers it lacks.
@@ -231,11 +235,13 @@ impl<'a> Placement<'a> {
             (&mut self.moving, next.moving),
             (&mut self.offline, next.offline),
             (&mut self.out_of_sync, next.out_of_sync),
+            (&mut self.overtaken, next.overtaken),
         ] {
             *count = count.saturating_add(more);
         }
         self.first = self.first.or(next.first);
         self.first_offline = self.first_offline.or(next.first_offline);
+        self.first_overtaken = self.first_overtaken.or(next.first_overtaken);
     }
 
     /// Whether a partition may need this broker as its leader, or for records that other replicas lack.
@@ -324,6 +330,13 @@ fn pass_some<'a>(context: &Context<'a>, wanted: &[&'static Rule], topics: &[&'a 
             if case.lacks() == Lacks::Down || is_awaited {
                 placed.wait(topic, case);
             }
+            if partition.is_recovering() {
+                for broker in case.missing().filter(|id| context.brokers.is_down(*id)) {
+                    let placement = placed.0.entry(broker);
+                    placement.overtaken = placement.overtaken.saturating_add(1);
+                    placement.first_overtaken.get_or_insert((topic, partition.id()));
+                }
+            }
         }
     }
     let hits = hits.into_iter().flatten().collect();
@@ -375,8 +388,8 @@ fn report(rule: &Rule, case: &Case<'_>, hits: &mut Option<Violations<'_>>) {
         let (record, what) = tell(case);
         (Id::Partition(case.topic.id(), case.partition.id()), Some(record), what)
     });
-    for (what, _) in parts.iter().filter(|(_, holds)| is_new && holds(case)) {
-        hits.count_part(what);
+    for (kind, _) in parts.iter().filter(|(_, holds)| is_new && holds(case)) {
+        hits.count_part(*kind);
     }
 }
 

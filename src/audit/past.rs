@@ -4,6 +4,7 @@ use super::{Context, Violations, Watcher};
 use crate::ids::Uuid;
 use crate::image::{Change, Partition};
 use crate::model::Id;
+use crate::problem::Fix;
 use crate::source::RecordRef;
 
 /// Called on partition changes that are not routine (see `Hears::Notable`). Returns a description of the event, to which
@@ -80,7 +81,7 @@ impl Watcher for PastOfPartitions {
         }
         hits.add_unnamed(self.more);
         if let Some(help) = help {
-            hits.step(None, help);
+            hits.fix(Fix::new(help));
             hits.advise();
         }
     }

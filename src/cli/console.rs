@@ -74,7 +74,7 @@ impl Paint {
     }
 
     pub(crate) fn page(self, page: &Page, width: Option<usize>, out: &mut dyn Write) -> io::Result<()> {
-        for line in page.lines(width) {
+        for line in page.terminal_lines(width) {
             for (tone, text) in line.pieces {
                 match tone {
                     Some(tone) => write!(out, "{}", self.text(tone, text))?,

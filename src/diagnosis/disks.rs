@@ -24,7 +24,7 @@ pub fn look(log: &Arc<Log>, parameters: &Parameters, effort: Effort, progress: &
         audit.add_beside(&found, parameters);
     }
     // One problem covers all Confluent Server records.
-    if audit.ruled.iter().any(|problem| problem.code.as_str() == "confluent-server") {
+    if audit.ruled.iter().any(|problem| problem.code == Code::CONFLUENT_SERVER) {
         audit.read.retain_codes(|code| {
             !matches!(code, Code::UnknownRecordType | Code::UnknownRecordVersion | Code::UnknownTag)
         });

@@ -16,9 +16,8 @@ pub use situation::Situation;
 use crate::audit::Audit;
 use crate::ids::{Offset, Timestamp};
 use crate::image::Image;
-use crate::kafka::levels;
 use crate::log::{FileKind, Log};
-use crate::problem::{Code, Consequence, Fix, Lost, Problem, Problems, Severity};
+use crate::problem::{Code, Consequence, ConsequenceKind, Fix, Lost, Problem, Problems, Severity};
 use crate::source::RecordRef;
 use crate::text::{Thousands, counted};
 use crate::verify::{Does, hindrances};
@@ -198,8 +197,6 @@ pub fn judged(audit: &Audit) -> Vec<Problem> {
     let state = audit.shown();
     let mut all = at_start(audit.problems().into_iter().cloned().collect(), state.image().log(), state.problems());
     loads_part(&mut all, audit);
-    early_elr(&mut all, state.image());
-    save_before_start(&mut all);
     damage::complete(&mut all, state.image());
     // Nothing in the state can be fixed before there is a leader.
     let blocks = |problem: &Problem| crate::audit::means_no_leader(problem.code);
@@ -223,46 +220,9 @@ pub fn judge_files(problems: &Problems, image: &Image) -> Vec<Problem> {
 
 /// Marks the steps that use Kafka's admin tools, which time out while there is no leader.
 pub fn wait_for_leader(problem: &mut Problem) {
-    let is_tool = |word: &str| word.contains("kafka-") && word.contains(".sh") && !word.contains("kafka-storage");
-    for step in problem.fixes.iter_mut().filter(|step| step.action.split(' ').any(is_tool)) {
+    for step in problem.fixes.iter_mut().filter(|fix| fix.command.as_ref().is_some_and(|command| command.needs_leader))
+    {
         step.when.get_or_insert(Fix::ELECTED);
-    }
-}
-
-/// After an unclean election, a broker that starts drops the records that the new leader lacks.
-fn save_before_start(all: &mut [Problem]) {
-    let is_at_risk = |problem: &&Problem| {
-        problem.code.as_str() == "recovering-partition"
-            && problem.consequences.iter().any(|follows| follows.what == crate::audit::REPLICA_DOWN)
-    };
-    let Some(found) = all.iter().find(is_at_risk).and_then(|problem| problem.evidence.as_ref()) else { return };
-    let which = match found.objects.as_slice() {
-        [one] => &one.object,
-        _ => "the recovering partitions",
-    };
-    let what = format!("first back up {which} on the brokers that are down");
-    if let Some(down) = all.iter_mut().find(|problem| problem.code.as_str() == "broker-down") {
-        down.fixes.insert(0, Fix::new(what));
-    }
-}
-
-/// Escalates an ELR at a metadata.version that does not support it. The controller tries to clear it with every change
-/// of the partition.
-// Checked with Kafka 4.4.0: the node hangs at level 20, and comes up once the level is 23.
-fn early_elr(all: &mut [Problem], image: &Image) {
-    let is_early = image.features().metadata_version().is_some_and(|(level, _)| level < levels::ELR);
-    let elr = all.iter().find(|problem| is_early && problem.code.as_str() == "elr-without-feature");
-    let Some(place) = elr.map(|elr| elr.place.clone()) else { return };
-    if let Some(cause) = all.iter_mut().find(|problem| problem.place == place) {
-        cause.severity = Severity::Error;
-        cause.kafka = Some(
-            "the active controller resigns whenever this partition changes, because it cannot write its ELR".to_owned(),
-        );
-        let what = format!(
-            "with all nodes on Kafka 4.0 or later, start only the controllers and raise metadata.version to {}",
-            levels::LevelText(levels::ELR)
-        );
-        cause.fixes = vec![Fix::new(what)];
     }
 }
 
@@ -378,10 +338,10 @@ impl Cause {
 
     /// Counts a partition directory whose topic is only in the missing records.
     fn count_stray(&mut self) {
-        const WHAT: &str = "may become strays";
-        match self.problem.consequences.iter_mut().find(|follows| follows.what == WHAT) {
+        let kind = ConsequenceKind::Strayed;
+        match self.problem.consequences.iter_mut().find(|follows| follows.kind == kind) {
             Some(strays) => strays.partitions = strays.partitions.saturating_add(1),
-            None => self.problem.consequences.push(Consequence { what: WHAT, partitions: 1, first: None }),
+            None => self.problem.consequences.push(Consequence { kind, partitions: 1, first: None }),
         }
     }
 
@@ -401,13 +361,14 @@ impl Cause {
         let is_same_cut = own.code == Code::MissingEnd && matches!(other.code, Code::CutBatch | Code::ZeroTail)
             || (own.code, own.severity, other.code) == (Code::ZeroTail, Severity::Error, Code::MissingEnd);
         let lacks_history = own.code == Code::HistoryMissing && other.kafka.is_none();
-        follows || is_read && (is_kind || lacks_history || is_same_cut || is_file.is_some())
+        let is_early_elr = own.code == Code::ELR_WITHOUT_FEATURE && own.place == other.place;
+        follows || is_early_elr || is_read && (is_kind || lacks_history || is_same_cut || is_file.is_some())
     }
 
     /// The summary as a sentence, plus the number of offline partitions if it causes any.
     pub fn short(&self) -> String {
         let mut words = sentence(&self.problem.summary);
-        if let Some(offline) = self.problem.consequences.iter().find(|follows| follows.what == "offline") {
+        if let Some(offline) = self.problem.consequence(ConsequenceKind::Offline) {
             let all = self.offline.max(offline.partitions);
             let count = counted(Thousands(all), "partition is", "partitions are");
             let more = match &offline.first {

@@ -105,7 +105,8 @@ impl<'a> Cluster<'a> {
     fn of(path: &'a Path, copies: &'a [Copy<'a>], compared: Option<&'a Answer>) -> Option<Self> {
         let furthest = copies.first()?.report();
         // A removed controller is not a problem for the other nodes.
-        let is_off = |cause: &&Cause| copies.len() > 1 && cause.problem.code.as_str() == "removed-controller";
+        let is_off =
+            |cause: &&Cause| copies.len() > 1 && cause.problem.code == crate::problem::Code::REMOVED_CONTROLLER;
         let worst = |report: &&Report| {
             let causes = report.diagnosis.problems.iter().filter(|cause| !is_off(cause));
             causes.map(|cause| cause.problem.severity).max()
@@ -210,7 +211,9 @@ impl<'a> Cluster<'a> {
         let Some(Cause { problem, .. }) = self.cause() else {
             return self.at_odds().map(Answer::rows).unwrap_or_default();
         };
-        steps(problem).skip(problem.fixes.iter().take_while(|step| step.when.is_none()).count()).collect()
+        steps(problem)
+            .skip(problem.fixes.iter().take_while(|step| step.when.is_none() && step.command.is_none()).count())
+            .collect()
     }
 
     /// What to do, or what comes next.
@@ -221,15 +224,8 @@ impl<'a> Cluster<'a> {
             return None;
         }
         if let Some(first) = first {
-            let steps = first.problem.fixes.iter().take_while(|step| step.when.is_none());
-            let mut all: Vec<String> = steps.map(|step| sentence(&step.action)).collect();
-            // A period after a command would be pasted with it.
-            if let Some(last) = all
-                .last_mut()
-                .filter(|last| last.contains(".sh ") && last.rsplit(' ').take(2).any(|word| word.starts_with("--")))
-            {
-                last.pop();
-            }
+            let steps = first.problem.fixes.iter().take_while(|step| step.when.is_none() && step.command.is_none());
+            let all: Vec<String> = steps.map(|step| sentence(&step.action)).collect();
             return (!all.is_empty()).then(|| all.join(" "));
         }
         let partitions = &report.objects.partitions;

@@ -6,7 +6,7 @@ use crate::diagnosis::{Cause, capital};
 use crate::error::Place;
 use crate::ids::Offset;
 use crate::log::FileKind;
-use crate::problem::{Lost, Problem, Severity, Witness};
+use crate::problem::{Code, ConsequenceKind, Lost, Problem, Severity};
 use crate::text::{Thousands, counted};
 use std::path::Path;
 
@@ -123,13 +123,9 @@ fn details(problem: &Problem, folder: Option<&Path>) -> Vec<Row> {
 /// The first objects that it is about, each with the record that made it so.
 fn objects(problem: &Problem, most: usize) -> Vec<Row> {
     let Some(found) = &problem.evidence else { return Vec::new() };
-    let is_said = |object: &&Witness| {
-        let first = object.what.split("; ").next().unwrap_or_default();
-        problem.summary.contains(first)
-    };
     let shown = found.objects.iter().take(most);
     let mut rows: Vec<Row> = shown
-        .filter(|object| found.count > 1 || !is_said(object))
+        .filter(|_| !found.is_in_summary)
         .map(|object| {
             let at = record(&object.place).map_or_else(String::new, |at| format!(" ({at})"));
             Row::new(&*object.object, format!("{}{at}", object.what)).leading_to(&*object.path)
@@ -148,18 +144,21 @@ pub fn consequences(problem: &Problem) -> impl Iterator<Item = Row> {
         let name = match (&follows.first, follows.partitions) {
             (Some(name), 1) => format!(": {name}"),
             (Some(name), _) => format!(", the first is {name}"),
-            (None, _) if follows.what == "too few in sync" => ", where writes with acks=all fail".to_owned(),
+            (None, _) if follows.kind == ConsequenceKind::TooFewInSync => {
+                ", where writes with acks=all fail".to_owned()
+            }
             (None, _) => String::new(),
         };
-        Row::new(follows.what, count + &name)
+        Row::new(follows.kind.label(), count + &name)
     })
 }
 
 /// What helps, each under its condition.
 pub fn steps(problem: &Problem) -> impl Iterator<Item = Row> {
-    let mut label = "fix";
+    let mut previous = None;
     problem.fixes.iter().flat_map(move |fix| {
-        let action = Row::new(fix.when.unwrap_or(std::mem::take(&mut label)), &fix.action);
+        let label = fix.when.unwrap_or("fix");
+        let action = Row::new(if previous.replace(label) == Some(label) { "" } else { label }, &fix.action);
         [action].into_iter().chain(fix.command.as_ref().map(|command| Row::command("", command)))
     })
 }
@@ -199,13 +198,13 @@ fn offsets(first: Offset, last: Offset) -> String {
 }
 
 /// The filter that selects the partitions of a problem.
-pub fn test_for(code: &str) -> Option<&'static str> {
+pub fn test_for(code: Code) -> Option<&'static str> {
     Some(match code {
-        "offline-partition" => "offline",
-        "under-replicated-partition" => "underReplicated",
-        "under-min-isr" => "underMinIsr",
-        "at-min-isr" => "atMinIsr",
-        "reassigned-partition" => "reassigning",
+        Code::OFFLINE_PARTITION => "offline",
+        Code::UNDER_REPLICATED_PARTITION => "underReplicated",
+        Code::UNDER_MIN_ISR => "underMinIsr",
+        Code::AT_MIN_ISR => "atMinIsr",
+        Code::REASSIGNED_PARTITION => "reassigning",
         _ => return None,
     })
 }

@@ -2,7 +2,7 @@
 
 use crate::text::display_width;
 
-/// Wraps at spaces. A word longer than the width gets its own line. A command in the text stays on one line if it fits,
+/// Wraps at spaces. A word longer than the width gets its own line. A command in backticks stays on one line if it fits,
 /// and is continued with backslashes otherwise.
 pub fn wrapped(text: &str, width: usize) -> Vec<String> {
     if text.len() <= width {
@@ -10,7 +10,7 @@ pub fn wrapped(text: &str, width: usize) -> Vec<String> {
     }
     let words: Vec<&str> = text.split(' ').collect();
     let (mut rest, mut lines) = (words.as_slice(), Vec::new());
-    while let Some((unit, after)) = rest.split_at_checked(command_length(rest).max(1)) {
+    while let Some((unit, after)) = rest.split_at_checked(quoted_length(rest).max(1)) {
         match command(&unit.join(" "), width).as_slice() {
             [one] => push(one, width, &mut lines),
             several => lines.extend_from_slice(several),
@@ -51,22 +51,16 @@ fn push(word: &str, width: usize, lines: &mut Vec<String>) {
     }
 }
 
-/// How many of the first words are a command: anything in backticks, or one of Kafka's tools with its arguments.
-fn command_length(words: &[&str]) -> usize {
+/// How many of the first words are in backticks.
+fn quoted_length(words: &[&str]) -> usize {
     /// Bounds the search in text from a hostile file.
     const LONGEST: usize = 64;
-    let Some((first, rest)) = words.split_first() else { return 0 };
-    if first.starts_with('`') && first.matches('`').count() == 1 {
-        return rest.iter().take(LONGEST).position(|word| word.contains('`')).map_or(0, |end| end.saturating_add(2));
+    match words {
+        [first, rest @ ..] if first.starts_with('`') && first.matches('`').count() == 1 => {
+            rest.iter().take(LONGEST).position(|word| word.contains('`')).map_or(0, |end| end + 2)
+        }
+        _ => 0,
     }
-    if !(first.starts_with("kafka-") && first.ends_with(".sh")) {
-        return 0;
-    }
-    let is_argument = |(before, word): &(&&str, &&str)| {
-        let is_verb = word.ends_with("grade") || ["unregister", "describe", "format"].contains(*word);
-        !before.ends_with([':', ';', ',', '.']) && (before.starts_with("--") || word.contains('-') || is_verb)
-    };
-    words.iter().zip(rest).take(LONGEST).take_while(is_argument).count().saturating_add(1)
 }
 
 #[cfg(test)]
@@ -84,10 +78,5 @@ mod tests {
     fn wrapped_commands_can_be_pasted() {
         assert_eq!(wrapped("then run `kraftlens info x`", 20), ["then run", "`kraftlens info x`"]);
         assert_eq!(wrapped("`kraftlens info 'a b c'`", 20), ["`kraftlens info \\", "'a b c'`"]);
-        assert_eq!(
-            wrapped("run kafka-cluster.sh unregister --id 3, then wait for it", 22),
-            ["run", "kafka-cluster.sh \\", "unregister --id 3,", "then wait for it"]
-        );
-        assert_eq!(wrapped("kafka-topics.sh lists all of them", 22), ["kafka-topics.sh lists", "all of them"]);
     }
 }

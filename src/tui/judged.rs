@@ -142,7 +142,7 @@ impl Judged {
             problem.evidence.iter().flat_map(|evidence| &evidence.objects).filter(|o| !shown.contains(&o.path));
         page.gap();
         page.rows(others.map(|o| Row::new(&o.object, &o.what).leading_to(&o.path)).collect());
-        if let Some(test) = test_for(problem.code.as_str()) {
+        if let Some(test) = test_for(problem.code) {
             page.gap();
             page.rows(vec![Row::new("all of them", "as a table").leading_to(format!("?{test}"))]);
         }

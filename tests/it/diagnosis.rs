@@ -191,7 +191,7 @@ fn a_partition_without_a_leader_gets_the_step_that_helps_it() {
         let found = diagnosis.problems.iter().find(|cause| cause.problem.code.as_str() == code);
         &found.unwrap_or_else(|| panic!("{code}")).problem
     };
-    let offline = problem("broker-down").consequences.iter().find(|follows| follows.what == "offline").unwrap();
+    let offline = problem("broker-down").consequences.iter().find(|follows| follows.kind.label() == "offline").unwrap();
     assert_eq!((offline.partitions, offline.first.as_deref()), (1, Some("orders-0")));
     assert_eq!(diagnosis.problems[0].offline, 3);
     let stuck = problem("offline-partition");
@@ -211,7 +211,7 @@ fn a_partition_without_a_leader_gets_the_step_that_helps_it() {
 fn what_follows_from_a_problem_is_counted_there() {
     let (audit, diagnosis) = look("BR-41-elr-and-min-isr/after-both");
     let cause = &diagnosis.problems[0].problem;
-    let out_of_sync = cause.consequences.iter().find(|follows| follows.what == "out of sync").unwrap();
+    let out_of_sync = cause.consequences.iter().find(|follows| follows.kind.label() == "out of sync").unwrap();
     assert_eq!((cause.code.as_str(), out_of_sync.partitions), ("under-min-isr", 2));
     let effect = audit.ruled.iter().find(|problem| problem.code.as_str() == "under-replicated-partition").unwrap();
     assert_eq!(effect.severity, Severity::Info);
@@ -360,7 +360,7 @@ fn a_cause_has_its_consequences_counted() {
     let (audit, diagnosis) = look("RF-01-cluster-that-was-stopped/one-broker-down");
     let counted = |diagnosis: &Diagnosis| {
         let all = diagnosis.problems[0].problem.consequences.iter();
-        all.map(|follows| (follows.what, follows.partitions)).collect::<Vec<_>>()
+        all.map(|follows| (follows.kind.label(), follows.partitions)).collect::<Vec<_>>()
     };
     assert_eq!(counted(&diagnosis), [("offline", 1)]);
     assert_eq!(diagnosis.problems[0].problem.evidence.as_ref().unwrap().objects[0].place.offset, Some(Offset(42)));

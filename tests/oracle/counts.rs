@@ -67,7 +67,8 @@ fn agrees_with_counts(audit: &Audit, path: &Path) {
     };
     let counts = PartitionCounts::of(audit.judged().image());
     let causes = audit.ruled.iter().flat_map(|problem| &problem.consequences);
-    let caused: u64 = causes.filter(|follows| follows.what == "offline").map(|follows| follows.partitions).sum();
+    let caused: u64 =
+        causes.filter(|follows| follows.kind.label() == "offline").map(|follows| follows.partitions).sum();
     let own = found("offline-partition");
     assert!((own..=own + caused).contains(&counts.offline), "{}: {own} + {caused}, {counts:?}", path.display());
     assert!(found("under-replicated-partition") <= counts.under_replicated, "{}", path.display());

@@ -1,15 +1,16 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::image::TransactionEnd;
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "aborted-transaction", severity: Severity::Info },
     title: "Metadata transactions that were aborted",
-    says: ["metadata transaction was aborted", "metadata transactions were aborted"],
+    says: Summary::Counted(["metadata transaction was aborted", "metadata transactions were aborted"]),
     meaning: "A metadata transaction groups records that must apply together. These were aborted, usually by a \
               controller failover, and have no effect.",
     advice: "Nothing: the new controller redoes what is needed. The objects in these transactions never existed.",
     kafka: "OffsetControlManager, AbortTransactionRecord, KIP-868",
+    messages: &[],
     check: Check::State(check),
 };
 

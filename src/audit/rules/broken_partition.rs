@@ -1,16 +1,17 @@
 use crate::analysis::{Among, repeats};
-use crate::audit::{Case, Check, Rule};
-use crate::problem::{RuleCode, Severity};
+use crate::audit::{Case, Check, Context, Rule, Summary, Violations};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "broken-partition", severity: Severity::Error },
     title: "Partitions in an invalid state",
-    says: ["partition is in an invalid state", "partitions are in an invalid state"],
+    says: Summary::Named("partition", ["is in an invalid state", "are in an invalid state"]),
     meaning: "The replica lists contradict each other, for example a leader outside the ISR or a duplicate replica. \
               No controller writes this. Brokers do not validate it, so their behavior is undefined.",
-    advice: "Find out what wrote the record: kraftlens history PATH partition:TOPIC-N. A reassignment with \
+    advice: "Find out from the partition's history what wrote the record. A reassignment with \
              kafka-reassign-partitions.sh sets the replicas again.",
     kafka: "ReplicationControlManager, Replicas.validate, Replicas.validateIsr",
+    messages: &[],
     check: Check::Partitions {
         breaks: |case| !is_usual(case) && faults(case).iter().any(|(is_broken, _)| *is_broken),
         tell: |case| {
@@ -19,6 +20,7 @@ pub(super) const RULE: Rule = Rule {
             (case.partition.last(), faults.join("; "))
         },
         parts: &[],
+        fixes: Some(fixes),
     },
 };
 
@@ -54,4 +56,10 @@ fn faults(case: &Case<'_>) -> [(bool, &'static str); 12] {
         (!among_replicas.has_all(view.adding), "an adding replica that is not in the replica list"),
         (!among_replicas.has_all(view.removing), "a removing replica that is not in the replica list"),
     ]
+}
+
+fn fixes(context: &Context<'_>, hits: &mut Violations<'_>) {
+    let history = hits.ids().first().map(|first| context.history_command(first));
+    hits.fix(Fix::new("find out what wrote the record").command(history));
+    hits.fix(Fix::new("set the replicas again with kafka-reassign-partitions.sh"));
 }

@@ -1,22 +1,24 @@
 use super::gone_broker::is_gone;
 use crate::activity::stopped_majority;
-use crate::audit::commands::server;
-use crate::audit::{Check, Context, Placement, Rule, Standing, Violations};
+use crate::audit::{Check, Context, Placement, Rule, Standing, Summary, Violations};
+use crate::ids::NodeId;
 use crate::image::{Broker, Topic};
+use crate::kafka::tools::AdminCommand;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
-use crate::text::{Thousands, counted, listed, shell_word};
+use crate::problem::{ConsequenceKind, Fix, RuleCode, Severity};
+use crate::text::{Thousands, counted, listed};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "broker-down", severity: Severity::Warning },
     title: "Brokers that are down",
-    says: ["broker is down", "brokers are down"],
+    says: Summary::Named("broker", ["is down", "are down"]),
     meaning: "The controllers fenced the broker: it has stopped, or it cannot reach them. Partitions are offline when \
               all their complete replicas are on brokers that are down. The others continue with fewer copies, and \
               refuse producers with acks=all when fewer than min.insync.replicas are left.",
     advice: "Start the brokers with their existing disks. Nothing needs to be reassigned. Do not unregister or format \
              a broker that offline partitions depend on.",
     kafka: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -43,15 +45,14 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         down.push((broker, placed, state(context, broker, starting)));
     }
     for (broker, placed, (is, state)) in &down {
-        hits.headline(format!("broker {} {is}{state}", broker.id));
+        hits.full_headline(format!("broker {} {is}{state}", broker.id));
         hits.add(&Id::Broker(broker.id), broker.fenced_by, format!("{state}; {}", follows(placed)));
     }
     let offline = down.iter().filter_map(|(_, placed, _)| placed.first_offline);
     let offline = offline.min_by_key(|(topic, id)| (topic.name(), *id));
     let all = context.down;
-    hits.follows("offline", all.offline, offline.map(|(topic, id)| format!("{}-{id}", topic.name())));
-    hits.follows("too few in sync", all.read_only, None);
-    hits.follows("out of sync", all.out_of_sync, None);
+    hits.follows(ConsequenceKind::Offline, all.offline, offline.map(|(topic, id)| format!("{}-{id}", topic.name())));
+    hits.short_of_replicas(all);
     // A snapshot in which all brokers are fenced could show either an outage or a start.
     let unseen = |broker: &Broker| {
         let origin = context.log().origin(broker.fenced_by);
@@ -85,7 +86,17 @@ fn steps(context: &Context<'_>, ids: &[i32], offline: Option<(&Topic, i32)>, hit
         [_] => ("broker", "its disk"),
         _ => ("brokers", "their disks"),
     };
-    hits.step(None, format!("start {brokers} {} with {disks}; nothing needs to be reassigned", listed(ids)));
+    for (broker, placed) in ids.iter().filter_map(|id| Some((id, context.placements.get(id)?))) {
+        if let Some((topic, id)) = placed.first_overtaken {
+            let which = match placed.overtaken {
+                1 => format!("{}-{id}", topic.name()),
+                many => format!("the {} recovering partitions", Thousands(many)),
+            };
+            hits.fix(Fix::new(format!("first back up {which} on broker {broker}: it truncates to the new leader")));
+        }
+    }
+    let start = Fix::new(format!("start {brokers} {} with {disks}; nothing needs to be reassigned", listed(ids)));
+    hits.fix(start.starting(ids.iter().map(|id| NodeId(*id))));
     let Some((topic, id)) = offline else { return };
     let Some(partition) = topic.partition(id) else { return };
     let name = topic.name();
@@ -94,21 +105,17 @@ fn steps(context: &Context<'_>, ids: &[i32], offline: Option<(&Topic, i32)>, hit
     // With several ELR members, other complete replicas are down as well.
     let is_only_one = view.elr.len() < 2;
     let when = if is_only_one { "if a disk is lost" } else { "if all disks are lost" };
-    let what = if alive {
-        format!(
-            "elect another replica, which loses any records it lacks: kafka-leader-election.sh {} --election-type \
-             unclean --topic {} --partition {id}",
-            server(context),
-            shell_word(name)
-        )
+    let fix = if alive {
+        let election = context.command(AdminCommand::ElectUnclean(name.to_string(), id));
+        Fix::new("elect another replica, which loses any records it lacks").command(election)
     } else if partition.replica_count() > 1 {
-        format!(
+        Fix::new(format!(
             "start the other replicas of {name}-{id} first: one of them can lead, without the records that it lacks"
-        )
+        ))
     } else {
-        format!("the records of {name}-{id} are lost: there is no other replica")
+        Fix::new(format!("the records of {name}-{id} are lost: there is no other replica"))
     };
-    hits.step(when, what);
+    hits.fix(fix.when(when));
 }
 
 /// Whether the broker registered recently and has not been unfenced yet.

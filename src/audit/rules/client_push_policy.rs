@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 use crate::record::Text;
@@ -7,14 +7,18 @@ use std::collections::BTreeMap;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "client-push-policy", severity: Severity::Warning },
     title: "Brokers with a different client config policy",
-    says: [
-        "broker has a different client config policy than the others",
-        "brokers have a different client config policy than the others",
-    ],
+    says: Summary::Named(
+        "broker",
+        [
+            "has a different client config policy than the others",
+            "have a different client config policy than the others",
+        ],
+    ),
     meaning: "Clients can push their configs to brokers that set client.configs.policy.class.name (a draft). If \
               brokers differ in this setting, the result depends on which broker a client connects to.",
     advice: "Set client.configs.policy.class.name to the same value on every broker.",
     kafka: "client.configs.policy.class.name",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,5 +1,5 @@
 use super::client_push_policy::{SIZE, policies};
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 use std::collections::BTreeMap;
@@ -7,14 +7,15 @@ use std::collections::BTreeMap;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "client-push-size", severity: Severity::Warning },
     title: "Brokers with a different size limit for client configs",
-    says: [
-        "broker has a different size limit for client configs",
-        "brokers have a different size limit for client configs",
-    ],
+    says: Summary::Named(
+        "broker",
+        ["has a different size limit for client configs", "have a different size limit for client configs"],
+    ),
     meaning: "A client whose configs exceed client.configs.max.bytes (a draft) gets CONFIG_TOO_LARGE from some \
               brokers but not from others. Only brokers with a client config policy are compared.",
     advice: "Set client.configs.max.bytes to the same value on every broker.",
     kafka: "client.configs.max.bytes",
+    messages: &[],
     check: Check::State(check),
 };
 

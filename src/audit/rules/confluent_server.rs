@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{Code, RuleCode, Severity};
 use crate::text::{Thousands, counted};
@@ -6,11 +6,12 @@ use crate::text::{Thousands, counted};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "confluent-server", severity: Severity::Info },
     title: "A cluster that runs Confluent Server",
-    says: ["cluster runs Confluent Server", "clusters run Confluent Server"],
+    says: Summary::Counted(["cluster runs Confluent Server", "clusters run Confluent Server"]),
     meaning: "Confluent Server has features and record types of its own. kraftlens shows these records, but does not \
               know what they do. Apache Kafka does not start on such a log.",
     advice: "Nothing, as long as Confluent Server runs it.",
     kafka: "MetadataRecordSerde",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,4 +1,4 @@
-use crate::audit::{Acl, Check, Context, Rule, Violations};
+use crate::audit::{Acl, Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::{AclPatternType, AclResourceType};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -6,11 +6,15 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "dangling-acl", severity: Severity::Info },
     title: "ACLs on topics and tokens that do not exist",
-    says: ["ACL refers to a topic or token that does not exist", "ACLs refer to topics or tokens that do not exist"],
+    says: Summary::Counted([
+        "ACL refers to a topic or token that does not exist",
+        "ACLs refer to topics or tokens that do not exist",
+    ]),
     meaning: "ACLs survive the deletion of a topic, and apply to any later topic with the same name. They may also \
               have been created ahead of the topic.",
-    advice: "If the topic will not be created, remove its ACLs with kafka-acls.sh --remove --topic NAME.",
+    advice: "If the topic will not be created, remove its ACLs with kafka-acls.sh.",
     kafka: "AclControlManager, ReplicationControlManager.deleteTopic",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::levels::CONTROLLERS_UNREGISTER;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -6,13 +6,14 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-controller", severity: Severity::Info },
     title: "Controllers that are decommissioned",
-    says: ["controller is decommissioned", "controllers are decommissioned"],
+    says: Summary::Named("controller", ["is decommissioned", "are decommissioned"]),
     meaning: "Its registration lists the feature __decommissioned_controller, which a patched Kafka writes because \
               nothing removes a registration below metadata.version 4.4-IV2 (33). Patched Kafka ignores the \
               controller when it decides on an upgrade; stock Kafka still checks what it supports.",
     advice: "Take the id out of controller.quorum.voters on every node. To delete the registration, raise \
-             metadata.version to 4.4-IV2 and run kafka-cluster.sh unregister-controller --id N.",
+             metadata.version to 4.4-IV2 and unregister the controller.",
     kafka: "KAFKA-20395, KIP-1312, FeatureControlManager, QuorumFeatures",
+    messages: &[],
     check: Check::State(check),
 };
 

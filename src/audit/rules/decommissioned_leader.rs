@@ -1,22 +1,23 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::fixes::remove_voters;
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::image::EpochLeader;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 use std::collections::BTreeMap;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-leader", severity: Severity::Error },
     title: "Decommissioned controllers that led the quorum",
-    says: [
-        "controller led the quorum although it was decommissioned",
-        "controllers led the quorum although they were decommissioned",
-    ],
+    says: Summary::Named(
+        "controller",
+        ["led the quorum although it was decommissioned", "led the quorum although they were decommissioned"],
+    ),
     meaning: "A controller that leads is a voter and in use, but patched Kafka ignores it when it decides on an \
               upgrade: a level may be finalized that this voter cannot read.",
     advice: "Do not raise any feature. Restart the controller: it then registers again and counts again. To retire \
-             it, remove it from the quorum first, with kafka-metadata-quorum.sh remove-controller or by taking it out \
-             of controller.quorum.voters on every node.",
+             it, remove it from the quorum first.",
     kafka: "LeaderChangeMessage, KAFKA-20395",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -46,4 +47,6 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             format!("{}, and led epoch {} {}{more}", marking.words(context), first.epoch, context.since(first.record));
         hits.add(&Id::Controller(id), first.record, what);
     }
+    hits.fix(Fix::new("do not raise any feature before you have restarted the controller: it then registers again"));
+    remove_voters(context, hits, "to retire it");
 }

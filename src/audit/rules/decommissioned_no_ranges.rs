@@ -1,21 +1,22 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::fixes::retire_controller;
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-no-ranges", severity: Severity::Warning },
     title: "Decommissioned controllers without feature ranges",
-    says: [
+    says: Summary::Counted([
         "decommissioned controller lists no supported features",
         "decommissioned controllers list no supported features",
-    ],
+    ]),
     meaning: "No known patch writes the feature __decommissioned_controller alone: it keeps the ranges of the \
               others, or opens them. Kafka reads a feature that is not listed as 0 to 0, so this registration \
               blocks every upgrade while stock Kafka leads.",
-    advice: "Let only patched controllers lead while you upgrade. Or start the controller once, so that it \
-             registers again, and decommission it with a patched kafka-cluster.sh decommission-controller \
-             --controller-id N.",
+    advice: "Let only patched controllers lead while you upgrade. Or start the controller once, so that it registers \
+             again, and decommission it with a patched Kafka.",
     kafka: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -28,4 +29,6 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             hits.add_if_room(|| (Id::Controller(id), record, marking.words(context)));
         }
     }
+    hits.fix(Fix::new("let only patched controllers lead while you upgrade, or start the controller once"));
+    hits.fix_each("once it has registered again", |id| retire_controller(context, id));
 }

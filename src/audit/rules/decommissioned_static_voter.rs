@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 use std::collections::BTreeSet;
@@ -6,13 +6,17 @@ use std::collections::BTreeSet;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-static-voter", severity: Severity::Error },
     title: "Decommissioned controllers among the static voters",
-    says: ["decommissioned controller is a static voter", "decommissioned controllers are static voters"],
+    says: Summary::Counted([
+        "decommissioned controller is a static voter",
+        "decommissioned controllers are static voters",
+    ]),
     meaning: "Each id in controller.quorum.voters of the active controller must have a valid registration. Patched \
               Kafka ignores a decommissioned one, and refuses every upgrade with \"has not registered\", even where \
               stock Kafka accepts it.",
     advice: "Take the id out of controller.quorum.voters on every node, and restart the controllers one by \
              one.",
     kafka: "FeatureControlManager, QuorumFeatures, controller.quorum.voters",
+    messages: &[],
     check: Check::State(check),
 };
 

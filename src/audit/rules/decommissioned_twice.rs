@@ -1,18 +1,22 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-twice", severity: Severity::Warning },
     title: "Controllers that were decommissioned twice",
-    says: [
-        "controller was decommissioned twice without registering in between",
-        "controllers were decommissioned twice without registering in between",
-    ],
+    says: Summary::Named(
+        "controller",
+        [
+            "was decommissioned twice without registering in between",
+            "were decommissioned twice without registering in between",
+        ],
+    ),
     meaning: "A patched Kafka writes nothing for a controller that is decommissioned already. A second record means \
               that something else wrote one, or that the leader did not know of the first.",
     advice: "Compare both records: the later one wins, and its feature ranges may differ.",
     kafka: "RegisterControllerRecord, KAFKA-20395",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 use std::collections::BTreeMap;
@@ -6,15 +6,16 @@ use std::collections::BTreeMap;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-while-leading", severity: Severity::Error },
     title: "Controllers that were decommissioned while they led",
-    says: [
-        "controller was decommissioned while it led the quorum",
-        "controllers were decommissioned while they led the quorum",
-    ],
+    says: Summary::Named(
+        "controller",
+        ["was decommissioned while it led the quorum", "were decommissioned while they led the quorum"],
+    ),
     meaning: "The active controller writes this record, and must never write one about itself. A patched Kafka \
               refuses to, so something else wrote it.",
     advice: "Do not raise any feature before you have restarted the controller: it then registers again and counts \
              again. Find out what wrote the record.",
     kafka: "LeaderChangeMessage, KAFKA-20395",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::{AclOperation, AclPermissionType, AclResourceType};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -6,15 +6,16 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "denied-to-everyone", severity: Severity::Warning },
     title: "ACLs that shut everyone out",
-    says: [
+    says: Summary::Counted([
         "ACL denies everyone every operation on a whole resource type",
         "ACLs deny everyone every operation on a whole resource type",
-    ],
+    ]),
     meaning: "DENY overrides ALLOW. With this ACL only super users can access resources of this type, and ALLOW ACLs \
               on them have no effect.",
-    advice: "Unless this is intended, remove it with kafka-acls.sh --remove. Access is denied by default as long as \
+    advice: "Unless this is intended, remove it with kafka-acls.sh. Access is denied by default as long as \
              allow.everyone.if.no.acl.found is false.",
     kafka: "StandardAuthorizerData.authorize, StandardAcl",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,31 +1,29 @@
-use crate::audit::commands::server;
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::fixes::delete_config;
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{Scope, config, kept_on_replay};
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
-use crate::text::shell_word;
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "dropped-config", severity: Severity::Info },
     title: "Configs that Kafka 4.2 and later drop",
-    says: ["config is dropped by Kafka 4.2 and later", "configs are dropped by Kafka 4.2 and later"],
+    says: Summary::Counted(["config is dropped by Kafka 4.2 and later", "configs are dropped by Kafka 4.2 and later"]),
     meaning: "Since 4.2, nodes silently skip unknown topic, group and client metrics configs, and all broker logger \
               configs. These have no effect, and disappear with the next snapshot. Kafka 4.0 and 4.1 keep them, but \
               reject any config change to a topic that has an unknown key.",
-    advice: "Delete the key with kafka-configs.sh --alter --delete-config KEY while the cluster runs 3.9 or earlier; \
-             on 4.0 and 4.1 upgrade to 4.2 or later. If Kafka never had the key, look for a typo, or for other \
-             software that reads it.",
+    advice: "Delete the key while the cluster runs 3.9 or earlier; on 4.0 and 4.1 upgrade to 4.2 or later. If Kafka \
+             never had the key, look for a typo, or for other software that reads it.",
     kafka: "DefaultSupportedConfigChecker, ConfigurationDelta, KAFKA-19851",
+    messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    let (mut first, mut count) = (None, 0usize);
     for (resource, configs) in context.image().configs().iter() {
         let kind = ConfigResourceType(resource.kind);
         for (key, at) in configs.iter().filter(|(key, _)| !kept_on_replay(kind, key)) {
-            let is_new = hits.add_if_room(|| {
+            hits.add_if_room(|| {
                 let known = Scope::of(kind).and_then(|scope| config(scope, key));
                 let what = match known {
                     Some(known) => format!("gone after {}", known.last),
@@ -33,28 +31,8 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
                 };
                 (Id::Config(resource.clone(), key.clone()), Some(*at), what)
             });
-            if is_new {
-                first.get_or_insert((resource, key));
-                count = count.saturating_add(1);
-            }
         }
     }
-    let Some((resource, key)) = first else { return };
-    let of = match ConfigResourceType(resource.kind) {
-        ConfigResourceType::GROUP => "groups",
-        ConfigResourceType::CLIENT_METRICS => "client-metrics",
-        ConfigResourceType::BROKER_LOGGER => "broker-loggers",
-        _ => "topics",
-    };
-    let command = format!(
-        "kafka-configs.sh {} --alter --entity-type {of} --entity-name {} --delete-config {}",
-        server(context),
-        shell_word(&resource.name),
-        shell_word(key)
-    );
-    hits.step("Kafka 3.9 or earlier", command);
-    if let more @ 1.. = count.saturating_sub(1) {
-        hits.repeat_for(&[format!("{more} more")]);
-    }
-    hits.step("Kafka 4.0 or 4.1", "upgrade to 4.2 or later");
+    hits.fix_each("Kafka 3.9 or earlier", delete_config);
+    hits.fix(Fix::new("upgrade to 4.2 or later").when("Kafka 4.0 or 4.1"));
 }

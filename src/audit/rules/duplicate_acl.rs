@@ -1,16 +1,17 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "duplicate-acl", severity: Severity::Info },
     title: "Duplicate ACLs",
-    says: ["ACL duplicates an older one", "ACLs duplicate older ones"],
+    says: Summary::Counted(["ACL duplicates an older one", "ACLs duplicate older ones"]),
     meaning: "They differ only in their ids. Kafka never adds an ACL that already exists, so something else wrote \
               them. They slow down startup and have no effect.",
-    advice: "kafka-acls.sh --remove deletes all duplicates at once, so remove the ACL and add it again. Clients that \
-             need it are denied in between.",
+    advice: "kafka-acls.sh removes all duplicates at once, so remove the ACL and add it again. Clients that need it \
+             are denied in between.",
     kafka: "AclControlManager, StandardAcl",
+    messages: &[],
     check: Check::State(check),
 };
 

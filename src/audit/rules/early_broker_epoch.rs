@@ -1,19 +1,20 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "early-broker-epoch", severity: Severity::Info },
     title: "Brokers with an epoch from the future",
-    says: [
-        "broker has an epoch above the offset of its registration",
-        "brokers have epochs above the offsets of their registrations",
-    ],
+    says: Summary::Named(
+        "broker",
+        ["has an epoch above the offset of its registration", "have epochs above the offsets of their registrations"],
+    ),
     meaning: "A broker's epoch is the offset at which the controller answered its registration, so it never exceeds \
               the record's offset. This one was damaged, or comes from another log.",
     advice: "Compare the copies of other controllers with kraftlens compare. A restart of the broker gives \
               it a new epoch.",
     kafka: "QuorumController.registerBroker",
+    messages: &[],
     check: Check::State(check),
 };
 

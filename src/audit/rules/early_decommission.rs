@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::levels::{CONTROLLERS_REGISTER, LevelText};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -6,15 +6,19 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "early-decommission", severity: Severity::Warning },
     title: "Controllers that were decommissioned below metadata.version 3.7-IV0",
-    says: [
-        "controller was decommissioned below metadata.version 3.7-IV0 (15)",
-        "controllers were decommissioned below metadata.version 3.7-IV0 (15)",
-    ],
+    says: Summary::Named(
+        "controller",
+        [
+            "was decommissioned below metadata.version 3.7-IV0 (15)",
+            "were decommissioned below metadata.version 3.7-IV0 (15)",
+        ],
+    ),
     meaning: "Below metadata.version 3.7-IV0 controllers do not register: snapshots cannot hold the record, and a \
               patched Kafka does not write it.",
     advice: "Find out what wrote this record. If the controller still blocks an upgrade at 3.7-IV0 or above, \
              decommission it again.",
     kafka: "MetadataVersion.isControllerRegistrationSupported, KAFKA-20395",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,30 +1,29 @@
 use crate::analysis::MIN_ISR;
-use crate::audit::commands::server;
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::fixes::delete_config;
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::ids::Offset;
 use crate::image::Resource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::ELR_VERSION;
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};
+use crate::kafka::tools::{AdminCommand, ConfigChange};
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
-use crate::text::shell_word;
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "elr-min-isr", severity: Severity::Error },
     title: "Settings of min.insync.replicas that conflict with eligible leader replicas",
-    says: [
+    says: Summary::Counted([
         "setting of min.insync.replicas breaks eligible leader replicas",
         "settings of min.insync.replicas break eligible leader replicas",
-    ],
+    ]),
     meaning: "With eligible.leader.replicas.version 1 the controller uses min.insync.replicas to decide which \
               replicas can lead without loss. This needs a cluster-wide default and no per-broker values. Otherwise a \
               broker acknowledges writes with a different number of copies than the controller assumes. Kafka refuses \
               to set such a value.",
-    advice: "Set the default with kafka-configs.sh --alter --entity-type brokers --entity-default --add-config \
-             min.insync.replicas=2. Remove a per-broker value with --entity-name N --delete-config \
-             min.insync.replicas.",
+    advice: "Set a cluster-wide default for min.insync.replicas, and delete the values of single brokers.",
     kafka: "ConfigurationControlManager.maybeGenerateElrSafetyRecords, KIP-966",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -35,7 +34,6 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         return;
     }
     let mut default = None;
-    let mut own: Vec<&str> = Vec::new();
     for (resource, configs) in image.configs().iter() {
         if resource.kind != ConfigResourceType::BROKER.0 {
             continue;
@@ -56,18 +54,15 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         let default = default.as_deref().unwrap_or("not set");
         let what = format!("{value}, but the cluster default is {default}");
         hits.add(&Id::Config(resource.clone(), MIN_ISR.into()), at, what);
-        own.push(&resource.name);
     }
-    let set = format!("kafka-configs.sh {} --alter --entity-type brokers", server(context));
     if default.is_none() {
         let resource = Resource { kind: ConfigResourceType::BROKER.0, name: "".into() };
         let what = "not set, so every node uses its own value";
         let at = image.features().record(ELR_VERSION);
         hits.add(&Id::Config(resource, MIN_ISR.into()), at, what);
-        hits.step(None, format!("{set} --entity-default --add-config {MIN_ISR}=2"));
+        let set = AdminCommand::AlterConfigs(ConfigChange::set("brokers", None, MIN_ISR, "2"));
+        hits.fix(Fix::new("set a default for the cluster, such as 2").command(context.command(set)));
     }
-    if let Some((first, others)) = own.split_first() {
-        hits.step(None, format!("{set} --entity-name {} --delete-config {MIN_ISR}", shell_word(first)));
-        hits.repeat_for(others);
-    }
+    let is_of_broker = |id: &Id| matches!(id, Id::Config(resource, _) if !resource.name.is_empty());
+    hits.fix_each(None, |id| delete_config(id).filter(|_| is_of_broker(id)));
 }

@@ -1,19 +1,24 @@
-use crate::audit::{Check, Rule};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::features::ELR_VERSION;
-use crate::problem::{RuleCode, Severity};
+use crate::kafka::levels::{ELR, LevelText};
+use crate::kafka::tools::{AdminCommand, FeatureUpdate};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "elr-without-feature", severity: Severity::Warning },
     title: "Eligible leader replicas while the feature is off",
-    says: [
-        "partition has eligible leader replicas, but the feature is off",
-        "partitions have eligible leader replicas, but the feature is off",
-    ],
+    says: Summary::Named(
+        "partition",
+        [
+            "has eligible leader replicas, but the feature is off",
+            "have eligible leader replicas, but the feature is off",
+        ],
+    ),
     meaning: "With eligible.leader.replicas.version 0 the next snapshot leaves these lists out: nodes that start \
               from it do not know who may lead without loss, others still do.",
-    advice: "Bring the partitions back into their ISR before a controller restarts, or turn the feature on again \
-             with kafka-features.sh upgrade --feature eligible.leader.replicas.version=1.",
+    advice: "Bring the partitions back into their ISR before a controller restarts, or turn the feature on again.",
     kafka: "PartitionRegistration.toRecord, FeaturesImage.isElrEnabled, KIP-966",
+    messages: &[],
     check: Check::Partitions {
         breaks: |case| {
             let (elr, last) = (case.view.elr, case.view.last_known_elr);
@@ -24,5 +29,21 @@ pub(super) const RULE: Rule = Rule {
             (case.partition.last(), what)
         },
         parts: &[],
+        fixes: Some(fixes),
     },
 };
+
+fn fixes(context: &Context<'_>, hits: &mut Violations<'_>) {
+    // Checked with Kafka 4.4.0: the node hangs at level 20, and comes up once the level is 23.
+    if context.members().metadata_version.is_some_and(|level| level < ELR) {
+        hits.weigh(Severity::Error);
+        hits.kafka("the active controller resigns whenever this partition changes, because it cannot write its ELR");
+        return hits.fix(Fix::new(format!(
+            "with all nodes on Kafka 4.0 or later, start only the controllers and raise metadata.version to {}",
+            LevelText(ELR)
+        )));
+    }
+    let upgrade = AdminCommand::UpdateFeatures(FeatureUpdate::Upgrade, vec![(ELR_VERSION.to_owned(), 1)]);
+    hits.fix(Fix::new("bring the partitions back into their ISR before a controller restarts"));
+    hits.fix(Fix::new("turn the feature on again").when("if that is not possible").command(context.command(upgrade)));
+}

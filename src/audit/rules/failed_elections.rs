@@ -1,13 +1,16 @@
 use crate::activity::Shutdown;
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::{Id, SideFile};
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 use crate::text::listed;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "failed-elections", severity: Severity::Warning },
     title: "Controllers that repeatedly failed to elect a leader",
-    says: ["controller repeatedly failed to elect a leader", "controllers repeatedly failed to elect a leader"],
+    says: Summary::Counted([
+        "controller repeatedly failed to elect a leader",
+        "controllers repeatedly failed to elect a leader",
+    ]),
     meaning: "Every election raises the epoch in quorum-state, and every leader writes a record to the log. Many \
               epochs without such a record mean that this controller could not reach a majority, or their leader, \
               for a long time.",
@@ -16,6 +19,7 @@ pub(super) const RULE: Rule = Rule {
              SCRAM when none of them leads, because the users are in the metadata log: use SASL/PLAIN or TLS client \
              certificates on the controller listener. Do not format, and do not delete quorum-state.",
     kafka: "QuorumState, CandidateState, KIP-900",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -51,10 +55,10 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let others: Vec<String> = voters.iter().filter(|id| Some(**id) != own).map(ToString::to_string).collect();
     let others =
         if others.is_empty() { "the other voters".to_owned() } else { format!("controllers {}", listed(&others)) };
-    hits.step(None, format!("start {others}; do not format, and do not delete quorum-state"));
+    hits.fix(Fix::new(format!("start {others}; do not format, and do not delete quorum-state")));
     let words = "check their logs for connection errors: addresses, certificates or authentication";
-    hits.step("if they run", words);
+    hits.fix(Fix::new(words).when("if they run"));
     let words = "use SASL/PLAIN or TLS client certificates between controllers: SCRAM users are in the metadata log, which \
                  nobody has read while there is no leader";
-    hits.step("if they log in with SCRAM", words);
+    hits.fix(Fix::new(words).when("if they log in with SCRAM"));
 }

@@ -1,5 +1,5 @@
 use crate::activity::{Election, Role, has_broker_files};
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{Fix, RuleCode, Severity};
 use crate::text::Utc;
@@ -7,12 +7,16 @@ use crate::text::Utc;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "failed-starts", severity: Severity::Warning },
     title: "A single node that is started again and again, and never comes up",
-    says: ["node was started repeatedly and never came up", "nodes were started repeatedly and never came up"],
+    says: Summary::Counted([
+        "node was started repeatedly and never came up",
+        "nodes were started repeatedly and never came up",
+    ]),
     meaning: "The only voter is elected once at each start, so its epochs count its starts. In three or more in a \
               row the controller never became active, or the broker of the same node never registered. A broker gives \
               up after initial.broker.registration.timeout.ms (a minute), and stops the process.",
     advice: "Read the first error in the node's server log. Another restart will not help.",
     kafka: "BrokerLifecycleManager, KafkaRaftClient.initialize",
+    messages: &[],
     check: Check::State(check),
 };
 

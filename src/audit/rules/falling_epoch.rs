@@ -1,4 +1,4 @@
-use crate::audit::{Check, PastOfPartitions, Rule};
+use crate::audit::{Check, PastOfPartitions, Rule, Summary};
 use crate::ids::Epoch;
 use crate::image::Partition;
 use crate::problem::{RuleCode, Severity};
@@ -6,13 +6,14 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "falling-epoch", severity: Severity::Error },
     title: "Partitions whose epochs went backwards",
-    says: ["partition has an epoch that went backwards", "partitions have epochs that went backwards"],
+    says: Summary::Named("partition", ["has an epoch that went backwards", "have epochs that went backwards"]),
     meaning: "Partition epochs only increase. Brokers that saw the higher leader epoch treat the new leader as stale \
               and do not follow it. No controller writes this: the log may contain records from another cluster or an \
               older copy.",
     advice: "Compare the copies of all controllers with `kraftlens compare`. If all have it, restart the brokers that \
              hold the partition, so that they load its current state.",
     kafka: "PartitionRegistration.merge, Partition.makeLeader",
+    messages: &[],
     check: Check::Log(|| Box::new(PastOfPartitions::new(fell, |_, _| false))),
 };
 

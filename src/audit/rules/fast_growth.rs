@@ -1,17 +1,18 @@
 use crate::activity::Kind;
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::problem::{RuleCode, Severity};
 use crate::text::{ByteSize, Span};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "fast-growth", severity: Severity::Warning },
     title: "Logs that grow by more than 1 GiB a day",
-    says: ["log grows by more than 1 GiB a day", "logs grow by more than 1 GiB a day"],
+    says: Summary::Counted(["log grows by more than 1 GiB a day", "logs grow by more than 1 GiB a day"]),
     meaning: "An idle cluster writes about 12 MiB a day, a busy one a few hundred. More than that means constant \
               churn: flapping brokers, automated topic creation and deletion, or configs that an operator writes in a \
               loop. Only logs of an hour or more are checked.",
-    advice: "See what grows with `kraftlens growth`, and who wrote it with kraftlens records --type TYPE.",
+    advice: "See what grows with `kraftlens growth`, and look at those records with `kraftlens records`.",
     kafka: "QuorumController, KIP-876",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,20 +1,21 @@
 use crate::activity::{Flapping, Registrations, Role};
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 use crate::text::{Span, counted, listed};
 use std::collections::BTreeSet;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "flapping-node", severity: Severity::Warning },
     title: "Brokers and controllers that keep re-registering",
-    says: ["node keeps re-registering", "nodes keep re-registering"],
+    says: Summary::Named("node", ["keeps re-registering", "keep re-registering"]),
     meaning: "Each process registers under a new incarnation id, which invalidates the epoch of the previous one. If processes \
               alternate, several of them share one node.id. Reported after five restarts at most ten minutes \
               apart, or when an earlier process comes back.",
     advice: "Check the node's server log to see why it stops. If it registers from several hosts, stop all but one, \
              and give the others their own node.id.",
     kafka: "ClusterControlManager.registerBroker, BrokerHeartbeatManager",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -41,7 +42,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             let hosts: Vec<&str> = hosts.into_iter().take(NAMED).collect();
             let processes = counted(node.processes.len(), "process runs", "processes run");
             hits.headline(format!("{processes} as {}, on {}", key.words(None), listed(&hosts)));
-            hits.step(None, "stop all but one, and give the others their own node.id");
+            hits.fix(Fix::new("stop all but one, and give the others their own node.id"));
         }
     }
 }

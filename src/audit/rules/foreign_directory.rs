@@ -1,18 +1,19 @@
-use crate::audit::{Check, Directory, Rule};
+use crate::audit::{Check, Directory, Rule, Summary};
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "foreign-directory", severity: Severity::Error },
     title: "Replicas in a log directory of another broker",
-    says: [
-        "partition has a replica in a log directory of another broker",
-        "partitions have replicas in log directories of other brokers",
-    ],
+    says: Summary::Named(
+        "partition",
+        ["has a replica in a log directory of another broker", "have replicas in log directories of other brokers"],
+    ),
     meaning: "The replica's directory id is registered by a different broker. A disk was moved or copied between \
               nodes.",
     advice: "Give each log directory to one node only. Move the disk back to its node, or format it again so that it \
              gets a new id.",
     kafka: "ClusterControlManager.registerBroker, DirectoryId, KIP-858",
+    messages: &[],
     check: Check::Partitions {
         breaks: |case| case.has(Directory::Foreign),
         tell: |case| {
@@ -20,5 +21,6 @@ pub(super) const RULE: Rule = Rule {
             (case.partition.last(), format!("on broker {on}, in another broker's directory"))
         },
         parts: &[],
+        fixes: None,
     },
 };

@@ -1,15 +1,19 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "foreign-log-directory", severity: Severity::Error },
     title: "A log directory that another broker has registered",
-    says: ["log directory is registered by another broker", "log directories are registered by another broker"],
+    says: Summary::Counted([
+        "log directory is registered by another broker",
+        "log directories are registered by another broker",
+    ]),
     meaning: "The disk is in the wrong machine, or node.id is wrong. As long as the other broker has this \
               directory.id, the controllers refuse the registration, and the broker does not come up.",
     advice: "Put the disk back into the machine of the broker that registered it, or correct node.id.",
     kafka: "ClusterControlManager.registerBroker, KIP-858",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -24,7 +28,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             hits.add(&Id::Broker(broker.id), broker.registration, what);
             hits.headline(format!("node {node} has a log directory of broker {}, so it does not come up", broker.id));
             let id = broker.id;
-            hits.step(None, format!("put the disk back into the machine of broker {id}, or set node.id={id} here"));
+            hits.fix(Fix::new(format!("put the disk back into the machine of broker {id}, or set node.id={id} here")));
         }
     }
 }

@@ -1,6 +1,6 @@
 use super::{failed_starts, unfollowed_leader};
 use crate::activity::{Election, Role};
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 use crate::text::{Span, Utc};
@@ -9,10 +9,10 @@ use std::collections::BTreeSet;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "frequent-elections", severity: Severity::Warning },
     title: "Frequent controller elections",
-    says: [
+    says: Summary::Counted([
         "period in which the active controller kept changing",
         "periods in which the active controller kept changing",
-    ],
+    ]),
     meaning: "A healthy quorum keeps its leader for weeks. Without a leader nothing can change: no partition gets a \
               leader, no topic is created. Reported after six elections at most 15 minutes apart. Elections around a \
               controller restart do not count.",
@@ -21,6 +21,7 @@ pub(super) const RULE: Rule = Rule {
              that drops connections. Until that is fixed, a higher controller.quorum.fetch.timeout.ms (default: 2000) \
              helps.",
     kafka: "LeaderChangeMessage, KafkaRaftClient",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,19 +1,20 @@
-use crate::audit::commands::server;
-use crate::audit::{Check, Context, Placement, Rule, Violations};
+use crate::audit::fixes::{GONE, unregister_broker};
+use crate::audit::{Check, Context, Placement, Rule, Summary, Violations};
 use crate::image::Broker;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 use crate::text::{Thousands, listed};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "gone-broker", severity: Severity::Warning },
     title: "Brokers that are registered but seem to be gone",
-    says: ["broker is registered but seems to be gone", "brokers are registered but seem to be gone"],
+    says: Summary::Named("broker", ["is registered but seems to be gone", "are registered but seem to be gone"]),
     meaning: "The broker has been down for a day or longer while the cluster kept running, and no partition depends \
               on it. Its registration stays, and still decides which upgrades are accepted.",
-    advice: "If the broker will not come back, move its replicas elsewhere with \
-             kafka-reassign-partitions.sh, then remove it with kafka-cluster.sh unregister --id N.",
+    advice: "If the broker will not come back, move its replicas elsewhere with kafka-reassign-partitions.sh, then \
+             unregister it.",
     kafka: "ClusterControlManager, UnregisterBrokerRecord",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -21,24 +22,29 @@ pub(super) const RULE: Rule = Rule {
 const LONG: i64 = 86_400_000;
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    let (mut free, mut held) = (Vec::new(), Vec::new());
+    let (mut held, mut is_any_down) = (Vec::new(), false);
     for broker in context.image().cluster().brokers().values() {
         let placed = context.placements.get(&broker.id).copied().unwrap_or_default();
         if is_gone(context, broker, &placed) {
             let what = format!("{}; fenced {}", left(&placed), context.since(broker.fenced_by));
             hits.add(&Id::Broker(broker.id), broker.fenced_by, what);
-            if placed.first.is_none() { free.push(broker.id) } else { held.push(broker.id) }
+            held.extend(placed.first.map(|_| broker.id));
+        } else {
+            is_any_down |= broker.fenced;
+        }
+    }
+    // Otherwise broker-down counts these partitions.
+    if !is_any_down {
+        hits.short_of_replicas(context.down);
+        if context.down.read_only > 0 && !held.is_empty() {
+            hits.weigh(Severity::Error);
         }
     }
     if !held.is_empty() {
         let words = format!("move the replicas of {} elsewhere with kafka-reassign-partitions.sh", listed(&held));
-        hits.step("if it never comes back", words);
+        hits.fix(Fix::new(words).when(GONE));
     }
-    if let Some((first, others)) = free.iter().chain(&held).copied().collect::<Vec<_>>().split_first() {
-        let when = if held.is_empty() { "if it never comes back" } else { "then" };
-        hits.step(when, format!("kafka-cluster.sh unregister {} --id {first}", server(context)));
-        hits.repeat_for(others);
-    }
+    hits.fix_each(GONE, unregister_broker);
 }
 
 /// Whether a broker has been down for a long time and no partition depends on it.

@@ -1,21 +1,21 @@
-use crate::audit::commands::server;
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::fixes::{GONE, can_unregister_controllers, retire_controller};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::ids::NodeId;
-use crate::kafka::levels::{CONTROLLERS_UNREGISTER, METADATA_VERSION};
+use crate::kafka::levels::METADATA_VERSION;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
+use crate::text::listed;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "gone-controller", severity: Severity::Warning },
     title: "Controllers that are registered but not voters",
-    says: ["controller is registered but not a voter", "controllers are registered but not voters"],
+    says: Summary::Named("controller", ["is registered but not a voter", "are registered but not voters"]),
     meaning: "It left the quorum, or has not been added yet. Controllers are never fenced, so its registration stays, \
               and its supported feature ranges can still block an upgrade.",
-    advice: "If it will not come back, remove the registration: from metadata.version 4.4-IV2 on with \
-             kafka-cluster.sh unregister-controller --id N. Below that level, stock Kafka needs the node to start \
-             once on the newer release. Patched Kafka can decommission it with kafka-cluster.sh \
-             decommission-controller --controller-id N.",
+    advice: "If it will not come back, unregister it, which needs metadata.version 4.4-IV2. Below that level, stock \
+             Kafka needs the node to start once on the newer release. Patched Kafka can decommission it.",
     kafka: "QuorumFeatures, ClusterControlManager, KAFKA-20395",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -46,24 +46,19 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     if blocking == 0 {
         hits.weigh(Severity::Info);
     } else if blocking == gone.len() {
-        hits.says([
-            "controller blocks upgrades, although it is not a voter",
-            "controllers block upgrades, although they are not voters",
-        ]);
+        hits.says(Summary::Named(
+            "controller",
+            ["blocks upgrades, although it is not a voter", "block upgrades, although they are not voters"],
+        ));
     }
 }
 
 /// Adds the steps for a stale registration, which depend only on metadata.version.
 fn steps(context: &Context<'_>, gone: &[i32], hits: &mut Violations<'_>) {
-    let Some((first, others)) = gone.split_first() else { return };
-    let level = context.image().features().metadata_version().map_or(0, |(level, _)| level);
-    if level >= CONTROLLERS_UNREGISTER {
-        let server = server(context);
-        hits.step("if it never comes back", format!("kafka-cluster.sh unregister-controller {server} --id {first}"));
-        return hits.repeat_for(others);
+    if can_unregister_controllers(context) {
+        return hits.fix_each(GONE, |id| retire_controller(context, id));
     }
-    hits.step("stock Kafka", format!("start a controller with id {first} on the new release once: it registers again"));
-    let what = format!("kafka-cluster.sh decommission-controller {} --controller-id {first}", server(context));
-    hits.step("patched Kafka", what);
-    hits.repeat_for(others);
+    let start = format!("start a controller with id {} on the new release once: it registers again", listed(gone));
+    hits.fix(Fix::new(start).when("stock Kafka"));
+    hits.fix_each("patched Kafka", |id| retire_controller(context, id));
 }

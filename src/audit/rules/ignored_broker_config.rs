@@ -1,23 +1,21 @@
-use crate::audit::commands::server;
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::fixes::delete_config;
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::ignored;
 use crate::kafka::secrets::{REDACTED, is_secret_config};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
-use crate::text::shell_word;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "ignored-broker-config", severity: Severity::Warning },
     title: "Dynamic configs that brokers ignore",
-    says: ["dynamic broker config has no effect", "dynamic broker configs have no effect"],
+    says: Summary::Counted(["dynamic broker config has no effect", "dynamic broker configs have no effect"]),
     meaning: "Brokers ignore such a config when they start, with a line in their log: the value is not allowed, or \
               the key cannot be set there. They fall back to the cluster default, then to the configuration file. \
               Checked against Kafka 4.4.",
-    advice: "Set a valid value, or delete the config with kafka-configs.sh --alter --entity-type brokers \
-             --delete-config KEY and --entity-name ID or --entity-default. Static settings belong in \
-             server.properties.",
+    advice: "Set a valid value, or delete the config. Static settings belong in server.properties.",
     kafka: "DynamicBrokerConfig, AbstractKafkaConfig",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -25,7 +23,6 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let image = context.image();
     let of_brokers = image.configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);
     for (resource, configs) in of_brokers {
-        let mut ignored_here = Vec::new();
         for (key, &record) in configs.iter() {
             let Some(value) = image.config_value(record) else {
                 continue;
@@ -33,7 +30,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             let Some(why) = ignored(key, &value, resource.name.is_empty()) else {
                 continue;
             };
-            let is_new = hits.add_if_room(|| {
+            hits.add_if_room(|| {
                 let hidden =
                     !image.records().has_valid_crc(record) || is_secret_config(ConfigResourceType::BROKER, key, &value);
                 let shown = match &*value {
@@ -44,25 +41,9 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
                 let config = Id::Config(resource.clone(), key.clone());
                 (config, Some(record), format!("{shown}: {why}"))
             });
-            if is_new {
-                ignored_here.push(&**key);
-            }
-        }
-        if !ignored_here.is_empty() {
-            let of = match &*resource.name {
-                "" => "--entity-default".to_owned(),
-                id => format!("--entity-name {}", shell_word(id)),
-            };
-            let keys = ignored_here.join(",");
-            let server = server(context);
-            hits.step(
-                None,
-                format!(
-                    "set a valid value, or delete it: kafka-configs.sh {server} --alter --entity-type brokers {of} \
-                     --delete-config {}",
-                    shell_word(&keys)
-                ),
-            );
         }
     }
+    hits.fix_each(None, |id| {
+        delete_config(id).map(|(delete, command)| (format!("set a valid value, or {delete}"), command))
+    });
 }

@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::levels::{CORDONED_DIRECTORIES, LevelText};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -8,12 +8,13 @@ const KEY: &str = "cordoned.log.dirs";
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "ineffective-cordon", severity: Severity::Warning },
     title: "Cordoned log directories that still take replicas",
-    says: ["broker cordons log directories without effect", "brokers cordon log directories without effect"],
+    says: Summary::Named("broker", ["cordons log directories without effect", "cordon log directories without effect"]),
     meaning: "Brokers report cordoned.log.dirs to the controller from metadata.version 4.3-IV0 on. Below that it \
               keeps placing new replicas on the directory that somebody wants to empty.",
     advice: "Raise metadata.version to 4.3-IV0 or later, or move new replicas by hand until the directory is \
              taken out of log.dirs.",
     kafka: "BrokerLifecycleManager, MetadataVersion.isCordonedLogDirsSupported, KIP-1066",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 use std::net::IpAddr;
@@ -7,12 +7,16 @@ use std::sync::Arc;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "ip-quota-by-name", severity: Severity::Warning },
     title: "IP quotas set for a host name",
-    says: ["quota is for a host name, not for an address", "quotas are for host names, not for addresses"],
+    says: Summary::Counted([
+        "quota is for a host name, not for an address",
+        "quotas are for host names, not for addresses",
+    ]),
     meaning: "A broker resolves the name at startup. If that fails, it logs one line and stops loading quotas, so \
               some unrelated quotas are not enforced either.",
-    advice: "Set the quota for the address with kafka-configs.sh --alter --entity-type ips --entity-name ADDRESS. \
-             Then delete the host name's quota while the name still resolves.",
+    advice: "Set the quota for the address with kafka-configs.sh. Then delete the host name's quota while the name \
+             still resolves.",
     kafka: "ClientQuotaMetadataManager.handleIpQuota, DynamicClientQuotaPublisher",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,16 +1,17 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "leader-without-vote", severity: Severity::Warning },
     title: "Quorum leaders that are not voters",
-    says: ["epoch has a leader that is not a voter", "epochs have leaders that are not voters"],
+    says: Summary::Counted(["epoch has a leader that is not a voter", "epochs have leaders that are not voters"]),
     meaning: "Only a voter can be elected, and a leader begins its epoch with a record of all voters, including \
               itself. Kafka does not write this: the log was edited, or spliced from several logs.",
     advice: "Compare the copies of all controllers (kraftlens compare) before any of them is started, and keep one \
              whose epochs are led by voters.",
     kafka: "LeaderChangeMessage, LeaderState.appendLeaderChangeMessage",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,5 +1,5 @@
 use crate::activity::{Exit, Shutdown, stopped_majority};
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::ids::NodeId;
 use crate::model::{Id, SideFile};
 use crate::problem::{Fix, RuleCode, Severity};
@@ -8,12 +8,13 @@ use crate::text::listed;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "lost-majority", severity: Severity::Error },
     title: "A node that kept running after too many voters were stopped",
-    says: ["quorum lost its majority", "quorums lost their majority"],
+    says: Summary::Counted(["quorum lost its majority", "quorums lost their majority"]),
     meaning: "Stopping a combined node also stops a voter. Without a majority of the voters there is no active \
               controller: no partition gets a new leader, and no broker can start. The log just ends, as after a \
               shutdown, but the files of this node show that it was not stopped.",
     advice: "Start the nodes that are down, with their disks. Nothing needs to be repaired.",
     kafka: "LeaderState.timeUntilCheckQuorumExpires, KIP-595",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,16 +1,16 @@
 use super::migration_waits::tell;
 use super::skipped_migration::copied_nothing;
-use crate::audit::{Check, Rule};
+use crate::audit::{Check, Rule, Summary};
 use crate::kafka::codes::ZkMigrationState;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-dual-write", severity: Severity::Warning },
     title: "A migration from ZooKeeper that is still in dual-write mode",
-    says: [
+    says: Summary::Counted([
         "migration from ZooKeeper has copied the metadata, but is not finalized",
         "migrations from ZooKeeper have copied the metadata, but are not finalized",
-    ],
+    ]),
     meaning: "The metadata is here, and every change is written to ZooKeeper, too, so you can still roll back. Kafka \
               4.0 cannot finish a migration, and brokers in ZooKeeper mode cannot join it. In a log written by 3.4 \
               this state means that nothing was copied yet.",
@@ -18,16 +18,14 @@ pub(super) const RULE: Rule = Rule {
              and zookeeper.connect out of the controllers and restart them one by one: that finishes it, and there is \
              no way back.",
     kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
+    messages: &[],
     check: Check::State(|context, hits| {
         if !copied_nothing(context) {
             tell(context, hits, ZkMigrationState::MIGRATION);
             hits.headline("the metadata was copied from ZooKeeper, but the migration is not finished".to_owned());
             hits.advise();
-            hits.step(
-                "to go back",
-                "restart KRaft brokers in ZooKeeper mode, stop the controllers, delete /controller and /migration in \
-                 ZooKeeper, then restart the brokers without the migration settings",
-            );
+            hits.fix(Fix::new("restart KRaft brokers in ZooKeeper mode, stop the controllers, delete /controller and /migration in \
+                 ZooKeeper, then restart the brokers without the migration settings").when("to go back"));
         }
     }),
 };

@@ -1,23 +1,29 @@
 use super::migration_never_began::never_began;
 use super::migration_waits::is_migrating;
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::fixes::{GONE, unregister_broker};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
+use crate::ids::NodeId;
 use crate::kafka::codes::ZkMigrationState;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-left-broker", severity: Severity::Error },
     title: "Brokers that a migration from ZooKeeper left behind",
-    says: [
-        "broker is still in ZooKeeper mode, but the migration is over",
-        "brokers are still in ZooKeeper mode, but the migration is over",
-    ],
+    says: Summary::Named(
+        "broker",
+        [
+            "is still in ZooKeeper mode, but the migration is over",
+            "are still in ZooKeeper mode, but the migration is over",
+        ],
+    ),
     meaning: "The migration was finished before the broker had restarted in KRaft mode. It gets no more updates: it \
               serves stale metadata, and its replicas fall behind.",
     advice: "Restart the broker in KRaft mode: with process.roles=broker, and without \
              zookeeper.metadata.migration.enable and zookeeper.connect. If it is gone, move its replicas with \
-             kafka-reassign-partitions.sh and remove it with kafka-cluster.sh unregister --id N.",
+             kafka-reassign-partitions.sh and unregister it.",
     kafka: "KRaftMigrationDriver, RegisterBrokerRecord.IsMigratingZkBroker, KAFKA-20960",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -34,6 +40,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         }
         _ => String::new(),
     };
+    let mut left = Vec::new();
     for broker in image.cluster().brokers().values() {
         if !is_migrating(context, broker) {
             continue;
@@ -47,5 +54,15 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         };
         let what = format!("registered {registered} and never again{finished}{held}");
         hits.add(&Id::Broker(broker.id), broker.registration, what);
+        left.push(NodeId(broker.id));
     }
+    hits.fix(
+        Fix::new(
+            "restart it in KRaft mode: with process.roles=broker, and without zookeeper.metadata.migration.enable \
+         and zookeeper.connect",
+        )
+        .starting(left),
+    );
+    hits.fix(Fix::new("move its replicas elsewhere with kafka-reassign-partitions.sh").when(GONE));
+    hits.fix_each(GONE, unregister_broker);
 }

@@ -1,5 +1,5 @@
 use super::migration_waits::is_migrating;
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::ZkMigrationState;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -8,10 +8,10 @@ use crate::text::Thousands;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-never-began", severity: Severity::Error },
     title: "Brokers in ZooKeeper mode whose migration cannot start",
-    says: [
-        "broker expects a migration from ZooKeeper that cannot start",
-        "brokers expect a migration from ZooKeeper that cannot start",
-    ],
+    says: Summary::Named(
+        "broker",
+        ["expects a migration from ZooKeeper that cannot start", "expect a migration from ZooKeeper that cannot start"],
+    ),
     meaning: "The controllers were first started without zookeeper.metadata.migration.enable, and Kafka never \
               migrates into such a cluster. Topics, configs and ACLs exist only in ZooKeeper. A broker that is \
               restarted in KRaft mode finds none of its partitions here, treats them all as strays, and renames or \
@@ -20,6 +20,7 @@ pub(super) const RULE: Rule = Rule {
              the controllers, empty their metadata log directories, format them again with the cluster id that \
              ZooKeeper has, and start them with zookeeper.metadata.migration.enable=true and zookeeper.connect.",
     kafka: "ActivationRecordsGenerator, ZkMigrationState, KIP-866",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,14 +1,14 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::image::Broker;
 use crate::kafka::codes::ZkMigrationState;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 use crate::text::{Span, Utc, listed};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-waits", severity: Severity::Warning },
     title: "A migration from ZooKeeper that has not copied anything yet",
-    says: ["migration from ZooKeeper is not finished", "migrations from ZooKeeper are not finished"],
+    says: Summary::Counted(["migration from ZooKeeper is not finished", "migrations from ZooKeeper are not finished"]),
     meaning: "The controllers wait until every one of them is ready and all brokers of the ZooKeeper cluster have \
               registered. Then the active one copies the metadata in one transaction. Until then, topics, configs and \
               ACLs exist only in ZooKeeper. Kafka 3.4 swapped the codes of this state and the next.",
@@ -18,6 +18,7 @@ pub(super) const RULE: Rule = Rule {
              controller that was active says why; the next one aborts it and copies again. Leave the brokers in \
              ZooKeeper mode until then.",
     kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
+    messages: &[],
     check: Check::State(|context, hits| tell(context, hits, ZkMigrationState::PRE_MIGRATION)),
 };
 
@@ -54,7 +55,9 @@ pub(super) fn tell(context: &Context<'_>, hits: &mut Violations<'_>, of: ZkMigra
     if brokers.is_empty() {
         what.push_str("; no broker has registered yet");
         because.push("no broker has registered".to_owned());
-        hits.step(None, format!("{SET} each broker, with controller.quorum.voters, and restart it in ZooKeeper mode"));
+        hits.fix(Fix::new(format!(
+            "{SET} each broker, with controller.quorum.voters, and restart it in ZooKeeper mode"
+        )));
     }
     let records = image.records();
     let controllers = image.cluster().controllers().values();
@@ -68,7 +71,7 @@ pub(super) fn tell(context: &Context<'_>, hits: &mut Violations<'_>, of: ZkMigra
         let not_ready = listed(&not_ready);
         what.push_str(&format!("; controller{s} not ready: {not_ready}"));
         because.push(format!("controller{s} {not_ready} {are} not ready"));
-        hits.step(None, format!("{SET} controller{s} {not_ready}, and restart"));
+        hits.fix(Fix::new(format!("{SET} controller{s} {not_ready}, and restart")));
     }
     if !because.is_empty() {
         hits.headline(format!("the migration from ZooKeeper is not finished: {}", because.join(", and ")));

@@ -1,4 +1,4 @@
-use crate::audit::{Acl, Check, Context, Rule, Violations};
+use crate::audit::{Acl, Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::{AclPatternType, AclResourceType};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -6,14 +6,16 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "misnamed-cluster-acl", severity: Severity::Warning },
     title: "Cluster ACLs with the wrong resource name",
-    says: [
+    says: Summary::Counted([
         "cluster ACL never matches, because its resource name is wrong",
         "cluster ACLs never match, because their resource names are wrong",
-    ],
+    ]),
     meaning: "For cluster operations the authorizer always uses the name kafka-cluster, whatever the cluster is \
               called or what its id is. An ACL with another name neither allows nor denies anything.",
-    advice: "Add it again for the name kafka-cluster, which kafka-acls.sh --cluster does, and remove this one.",
+    advice: "Add it again for the name kafka-cluster, which the option --cluster of kafka-acls.sh does, and remove \
+             this one.",
     kafka: "Resource.CLUSTER_NAME, StandardAuthorizerData",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::ids::Offset;
 use crate::problem::{RuleCode, Severity};
 use crate::text::{ByteSize, Span};
@@ -7,14 +7,15 @@ use std::collections::BTreeSet;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "missing-snapshot", severity: Severity::Warning },
     title: "Logs with an overdue snapshot",
-    says: ["log is long overdue for a snapshot", "logs are long overdue for a snapshot"],
+    says: Summary::Counted(["log is long overdue for a snapshot", "logs are long overdue for a snapshot"]),
     meaning: "Every node writes a snapshot after metadata.log.max.record.bytes.between.snapshots (20 MiB) and, from \
               3.4 on, after metadata.log.max.snapshot.interval.ms (an hour). Without one old segments are never \
               deleted: the disk fills, and starts take longer and longer. Only whole directories are checked; a copy \
               without its snapshots looks the same.",
-    advice: "Check the node's server log for errors from SnapshotGenerator and SnapshotEmitter. `kraftlens verify \
-             PATH` shows whether the state can be read.",
+    advice: "Check the node's server log for errors from SnapshotGenerator and SnapshotEmitter. `kraftlens verify` \
+             shows whether the state can be read.",
     kafka: "SnapshotGenerator, KIP-876",
+    messages: &[],
     check: Check::State(check),
 };
 

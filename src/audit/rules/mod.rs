@@ -98,13 +98,33 @@ mod wide_acl;
 pub(super) use broker_down::is_starting;
 pub(super) use client_push_policy::is_of_push;
 
-/// The label of partitions that have fewer replicas than min.insync.replicas.
-pub(super) const FEW_REPLICAS: &str = under_min_isr::FEW_REPLICAS.0;
-
-/// The label of recovering partitions that have a replica on a broker that is down.
-pub const REPLICA_DOWN: &str = recovering_partition::MISSES_ONE.0;
-
 use super::Rule;
+use crate::problem::Code;
+
+/// The codes of the rules that other code refers to.
+impl Code {
+    pub const AT_MIN_ISR: Self = at_min_isr::RULE.code();
+    pub const BROKER_DOWN: Self = broker_down::RULE.code();
+    pub const CONFLUENT_SERVER: Self = confluent_server::RULE.code();
+    pub const ELR_WITHOUT_FEATURE: Self = elr_without_feature::RULE.code();
+    pub const FAILED_ELECTIONS: Self = failed_elections::RULE.code();
+    pub const FLAPPING_NODE: Self = flapping_node::RULE.code();
+    pub const LOST_DIRECTORY: Self = lost_directory::RULE.code();
+    pub const LOST_MAJORITY: Self = lost_majority::RULE.code();
+    pub const OFFLINE_PARTITION: Self = offline_partition::RULE.code();
+    pub const REASSIGNED_PARTITION: Self = reassigned_partition::RULE.code();
+    pub const RECOVERING_PARTITION: Self = recovering_partition::RULE.code();
+    pub const REMOVED_CONTROLLER: Self = removed_controller::RULE.code();
+    pub const REMOVED_DIRECTORY: Self = removed_directory::RULE.code();
+    pub const REPLACED_VOTER_DIRECTORY: Self = replaced_voter_directory::RULE.code();
+    pub const SERVER_PROPERTIES: Self = server_properties::RULE.code();
+    pub const STUCK_SHUTDOWN: Self = stuck_shutdown::RULE.code();
+    pub const UNAVAILABLE_PARTITION: Self = unavailable_partition::RULE.code();
+    pub const UNDER_MIN_ISR: Self = under_min_isr::RULE.code();
+    pub const UNDER_REPLICATED_PARTITION: Self = under_replicated_partition::RULE.code();
+    pub const UNFOLLOWED_LEADER: Self = unfollowed_leader::RULE.code();
+    pub const UNREGISTERED_BROKER: Self = unregistered_broker::RULE.code();
+}
 
 /// All rules, in reporting order within a severity. Those that affect clients come first.
 pub const RULES: &[&Rule] = &[
@@ -215,21 +235,6 @@ pub(super) const OF_LOG_DIRS: &[(&Rule, bool)] = &[
     (&reserved_topic::RULE, true),
 ];
 
-/// Label and advice for partitions whose leader would be in a missing log directory.
-const OFFLINE: (&str, &str) = (
-    "offline",
-    "Restore the disk and restart the broker: no other replica is known to be complete. If the disk is lost, so are \
-     the records that only it had.",
-);
-
-/// Partition categories that need different advice from the rest of their rule.
-pub(super) const OF_KINDS: &[(&Rule, (&str, &str))] = &[
-    (&under_min_isr::RULE, under_min_isr::FEW_REPLICAS),
-    (&recovering_partition::RULE, recovering_partition::MISSES_ONE),
-    (&lost_directory::RULE, OFFLINE),
-    (&removed_directory::RULE, OFFLINE),
-];
-
 /// Rules about settings. Their problems date from the setting, so they do not show when an incident began.
 pub(super) const OF_SETTINGS: &[&Rule] = &[
     &old_metadata_version::RULE,
@@ -269,6 +274,7 @@ pub(super) const OF_ABSENCE: &[&Rule] = &[
 #[cfg(test)]
 mod tests {
     use super::RULES;
+    use crate::audit::Summary;
     use crate::problem::Code;
     use std::collections::BTreeSet;
     use std::path::Path;
@@ -301,7 +307,8 @@ mod tests {
             let id = rule.code.id;
             assert!(!rule.title.ends_with('.'), "{id}");
             assert!(rule.title.starts_with(char::is_uppercase), "{id}");
-            for text in rule.says {
+            let (Summary::Counted(phrases) | Summary::Named(_, phrases)) = rule.says;
+            for text in phrases {
                 // The text follows a count, so only a name such as ACL may be capitalized.
                 let word = text.split(' ').next().unwrap_or_default();
                 let is_name = word.chars().filter(|c| c.is_uppercase()).count() > 1;

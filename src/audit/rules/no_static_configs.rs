@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::levels::{LevelText, METADATA_VERSION};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -6,16 +6,20 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "no-static-configs", severity: Severity::Info },
     title: "Brokers that do not report their configuration files while others do",
-    says: [
-        "broker does not report its configuration file while others do",
-        "brokers do not report their configuration files while others do",
-    ],
+    says: Summary::Named(
+        "broker",
+        [
+            "does not report its configuration file while others do",
+            "do not report their configuration files while others do",
+        ],
+    ),
     meaning: "They registered below version 5 of RegisterBrokerRecord (a draft), because their software does not \
               know it or because they have not registered since metadata.version allowed it. Only their files say \
               what they run with.",
     advice: "Upgrade or restart them. Until then pass their file with --server-properties to see their effective \
              configs.",
     kafka: "RegisterBrokerRecord",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::ids::Offset;
 use crate::image::KRAFT_VERSION;
 use crate::model::Id;
@@ -7,12 +7,16 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "no-voters", severity: Severity::Error },
     title: "A quorum without voters",
-    says: ["quorum has no voters, and never elects a leader", "quorums have no voters, and never elect a leader"],
+    says: Summary::Counted([
+        "quorum has no voters, and never elects a leader",
+        "quorums have no voters, and never elect a leader",
+    ]),
     meaning: "With kraft.version 1 the voters come only from the log, and it lists none, so the node waits forever. \
               Setting controller.quorum.voters does not help, because it is ignored.",
     advice: "Use the metadata of another controller. If none has voters, the last set is in an older copy or \
-             snapshot: `kraftlens history PATH /quorum/voters` shows those that this log had.",
+             snapshot: `kraftlens history` shows those that this log had.",
     kafka: "KRaftControlRecordStateMachine, KIP-853",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,5 +1,5 @@
 use super::failed_starts;
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::levels;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -8,7 +8,10 @@ use crate::text::Span;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "nobody-registered", severity: Severity::Warning },
     title: "A leader with which no node has registered",
-    says: ["leader has received no registration at all", "leaders have received no registration at all"],
+    says: Summary::Counted([
+        "leader has received no registration at all",
+        "leaders have received no registration at all",
+    ]),
     meaning: "A majority of the controllers fetches from the leader, but neither a controller nor a broker has ever \
               registered. So all of them fail to reach the address that the leader advertises, often because a host \
               name did not resolve when they started. The disks are intact.",
@@ -16,6 +19,7 @@ pub(super) const RULE: Rule = Rule {
              ControllerRegistrationManager in the logs of the controllers, and check that their host names resolve. \
              Do not format or delete anything.",
     kafka: "ControllerRegistrationManager, BrokerLifecycleManager",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,20 +1,19 @@
 use crate::analysis::Candidates;
-use crate::audit::commands::server;
-use crate::audit::{Case, Check, Context, Rule, Violations};
+use crate::audit::{Case, Check, Context, Rule, Summary, Violations};
+use crate::kafka::tools::AdminCommand;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
-use crate::text::shell_word;
+use crate::problem::{ConsequenceKind, Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "offline-partition", severity: Severity::Error },
     title: "Partitions that are offline though brokers are up",
-    says: ["partition has no leader", "partitions have no leader"],
+    says: Summary::Named("partition", ["has no leader", "have no leader"]),
     meaning: "Clients cannot read or write them, and starting a broker is not enough. Partitions that only need a \
               broker to come back are reported under broker-down.",
-    advice: "Start a broker that is in the ISR or the ELR of the partition. Only when none of them comes \
-             back, elect a leader from the rest with kafka-leader-election.sh --election-type unclean: \
-             records that it lacks are lost.",
+    advice: "Start a broker that is in the ISR or the ELR of the partition. Only when none of them comes back, elect \
+             a leader from the rest in an unclean election: records that it lacks are lost.",
     kafka: "ControllerMetadataMetrics, PartitionRegistration.hasLeader",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -64,7 +63,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             continue;
         }
         let fate = Fate::of(&case);
-        hits.count_part(fate.words());
+        hits.count_part(ConsequenceKind::Group(fate.words()));
         if first.iter().all(|(known, _)| *known != fate) {
             first.push((fate, case));
         }
@@ -72,20 +71,15 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     hits.of(context.image().topics().partition_count() as u64);
     first.sort_by_key(|(fate, _)| *fate);
     for (fate, case) in first {
-        hits.step(None, help(fate, &case));
+        hits.fix(help(fate, &case));
     }
 }
 
-/// The fix step for the first partition with this outlook.
-fn help(fate: Fate, case: &Case<'_>) -> String {
+/// The fix for the first partition with this outlook.
+fn help(fate: Fate, case: &Case<'_>) -> Fix {
     let Candidates { ready, last_known, unclean, .. } = case.candidates();
     let name = format!("{}-{}", case.topic.name(), case.partition.id());
-    let election = format!(
-        "kafka-leader-election.sh {} --election-type unclean --topic {} --partition {}",
-        server(case.context),
-        shell_word(case.topic.name()),
-        case.partition.id()
-    );
+    let election = case.context.command(AdminCommand::ElectUnclean(case.topic.name().to_string(), case.partition.id()));
     let leader = match fate {
         Fate::Elected => ready.first().copied(),
         Fate::Eligible => case.eligible(),
@@ -95,10 +89,18 @@ fn help(fate: Fate, case: &Case<'_>) -> String {
     };
     let leader = leader.map_or_else(|| "another broker".to_owned(), |id| format!("broker {id}"));
     match fate {
-        Fate::Elected => format!("check that a controller is active: it elects {leader} for {name} without loss"),
-        Fate::Eligible => format!("elect {leader}, which loses no committed record: {election}"),
-        Fate::Loses => format!("wait: a controller elects {leader} for {name}, and any records it lacks are lost"),
-        Fate::Unknown => format!("elect {leader}, which loses any records it lacks: {election}"),
+        Fate::Elected => {
+            Fix::new(format!("check that a controller is active: it elects {leader} for {name} without loss"))
+        }
+        Fate::Eligible => {
+            Fix::new(format!("elect {leader} for {name}, which loses no committed record")).command(election)
+        }
+        Fate::Loses => {
+            Fix::new(format!("wait: a controller elects {leader} for {name}, and any records it lacks are lost"))
+        }
+        Fate::Unknown => {
+            Fix::new(format!("elect {leader} for {name}, which loses any records it lacks")).command(election)
+        }
     }
 }
 

@@ -1,15 +1,20 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
+use crate::kafka::tools::AdminCommand;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "old-metadata-version", severity: Severity::Warning },
     title: "A metadata.version that Kafka 4.x does not start on",
-    says: ["metadata.version is too old for Kafka 4.x", "metadata.versions are too old for Kafka 4.x"],
+    says: Summary::Counted([
+        "metadata.version is too old for Kafka 4.x",
+        "metadata.versions are too old for Kafka 4.x",
+    ]),
     meaning: "Kafka 4.0 and later read metadata.version 3.3-IV3 (7) and newer. On an older one no node starts.",
-    advice: "Raise it on 3.x before you upgrade to 4.x: kafka-features.sh upgrade --metadata 3.9.",
+    advice: "Raise it on 3.x before you upgrade to 4.x.",
     kafka: "MetadataVersion.MINIMUM_VERSION",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -21,5 +26,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         }
         hits.headline(format!("no node of Kafka 4.x starts on metadata.version {}", LevelText(level)));
         hits.add(&Id::Feature(METADATA_VERSION.into()), at, format!("{} {}", LevelText(level), context.since(at)));
+        let upgrade = context.command(AdminCommand::UpgradeMetadata("3.9".to_owned()));
+        hits.fix(Fix::new("raise it while all nodes run Kafka 3.9, before you upgrade to 4.x").command(upgrade));
     }
 }

@@ -1,21 +1,25 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::fixes::{GONE, retire_controller};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "open-ranges", severity: Severity::Warning },
     title: "Controllers that claim to support every level",
-    says: [
-        "controller claims to support every level, but is not decommissioned",
-        "controllers claim to support every level, but are not decommissioned",
-    ],
+    says: Summary::Named(
+        "controller",
+        [
+            "claims to support every level, but is not decommissioned",
+            "claim to support every level, but are not decommissioned",
+        ],
+    ),
     meaning: "No software registers ranges up to 32767. Somebody opened them so that a controller that has left no \
               longer blocks upgrades, but nothing records why. A controller that is still in use would accept a \
               level that it cannot read.",
     advice: "If the controller runs, restart it: it registers what it supports. If it has left, decommission it with \
-             a patched kafka-cluster.sh decommission-controller --controller-id N. From metadata.version 4.4-IV2 on \
-             remove it with kafka-cluster.sh unregister-controller --id N.",
+             a patched Kafka, or unregister it from metadata.version 4.4-IV2 on.",
     kafka: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -29,4 +33,6 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         let key = Id::Controller(member.id);
         hits.add(&key, member.registration, open.join(", "));
     }
+    hits.fix(Fix::new("restart it: it registers what it supports").when("if it runs"));
+    hits.fix_each(GONE, |id| retire_controller(context, id));
 }

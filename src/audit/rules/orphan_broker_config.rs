@@ -1,4 +1,5 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::fixes::delete_config;
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -6,12 +7,15 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "orphan-broker-config", severity: Severity::Info },
     title: "Configs of nodes that are not registered",
-    says: ["config belongs to a node that is not registered", "configs belong to nodes that are not registered"],
+    says: Summary::Counted([
+        "config belongs to a node that is not registered",
+        "configs belong to nodes that are not registered",
+    ]),
     meaning: "Unregistering a broker does not remove its dynamic configs. A new broker with the same id inherits \
               them, passwords and throttles included.",
-    advice: "If the id will not be used again, delete them with kafka-configs.sh --alter --entity-type brokers \
-             --entity-name N --delete-config KEY.",
+    advice: "If the id will not be used again, delete them.",
     kafka: "ConfigurationControlManager, UnregisterBrokerRecord",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -37,4 +41,5 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             hits.add(&Id::Config(resource.clone(), key.clone()), *at, what);
         }
     }
+    hits.fix_each("if the id is not used again", delete_config);
 }

@@ -1,17 +1,21 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::fixes::delete_config;
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "orphan-topic-config", severity: Severity::Warning },
     title: "Configs of topics that do not exist",
-    says: ["config belongs to a topic that does not exist", "configs belong to topics that do not exist"],
+    says: Summary::Counted([
+        "config belongs to a topic that does not exist",
+        "configs belong to topics that do not exist",
+    ]),
     meaning: "Kafka deletes a topic's configs with the topic, unless it was created, configured and deleted in one \
               batch. A later topic with the same name inherits these configs.",
-    advice: "Create a topic of that name and delete it again, or create it and delete the configs with \
-             kafka-configs.sh --alter --entity-type topics --entity-name NAME --delete-config KEY.",
+    advice: "Create a topic of that name and delete it again, or create it and delete the configs.",
     kafka: "ConfigurationsDelta.replay(RemoveTopicRecord)",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -32,4 +36,6 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             });
         }
     }
+    hits.fix(Fix::new("create a topic of that name and delete it again"));
+    hits.fix_each("if you keep the new topic", delete_config);
 }

@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations, Watcher};
+use crate::audit::{Check, Context, Rule, Summary, Violations, Watcher};
 use crate::image::Change;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -7,11 +7,12 @@ use crate::source::RecordRef;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "producer-ids", severity: Severity::Warning },
     title: "Producer ID blocks out of sequence",
-    says: ["producer ID block is out of sequence", "producer ID blocks are out of sequence"],
+    says: Summary::Counted(["producer ID block is out of sequence", "producer ID blocks are out of sequence"]),
     meaning: "Brokers get consecutive blocks of 1000 producer ids. A step that is not a multiple of 1000 was not \
               written by Kafka.",
     advice: "Find out where the log was restored or written by hand.",
     kafka: "ProducerIdControlManager, ProducerIdsBlock",
+    messages: &[],
     check: Check::Log(|| Box::<Blocks>::default()),
 };
 

@@ -1,16 +1,17 @@
 use crate::analysis::Among;
-use crate::audit::{Case, Check, Rule, Standing};
-use crate::problem::{RuleCode, Severity};
+use crate::audit::{Case, Check, Rule, Standing, Summary};
+use crate::problem::{ConsequenceKind, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "reassigned-partition", severity: Severity::Info },
     title: "Partitions that are being reassigned",
-    says: ["partition is being reassigned", "partitions are being reassigned"],
+    says: Summary::Named("partition", ["is being reassigned", "are being reassigned"]),
     meaning: "A reassignment completes when all added replicas are in sync. It stalls as long as one of their brokers \
               is down.",
-    advice: "Start the brokers that are down, or cancel it with kafka-reassign-partitions.sh --cancel. --verify also \
-             removes throttles that were set for it.",
+    advice: "Start the brokers that are down, or cancel it with kafka-reassign-partitions.sh. Its option --verify \
+             also removes throttles that were set for it.",
     kafka: "PartitionReassignmentReplicas.maybeCompleteReassignment",
+    messages: &[],
     check: Check::Partitions {
         breaks: |case| case.partition.is_reassigning(),
         tell: |case| {
@@ -26,10 +27,11 @@ pub(super) const RULE: Rule = Rule {
             let parts: Vec<String> = parts.into_iter().flatten().collect();
             (case.partition.last(), parts.join(", "))
         },
-        parts: &[("a broker is down", |case| {
+        parts: &[(ConsequenceKind::Group("a broker is down"), |case| {
             let standing = |id| case.context.brokers.standing(id);
             awaited(case).any(|id| standing(id) != Standing::Active)
         })],
+        fixes: None,
     },
 };
 

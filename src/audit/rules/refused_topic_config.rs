@@ -1,28 +1,28 @@
-use crate::audit::commands::{controller, server};
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels;
 use crate::kafka::secrets::{REDACTED, is_secret_config};
+use crate::kafka::tools::{AdminCommand, ConfigChange};
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
-use crate::text::shell_word;
+use crate::problem::{Fix, RuleCode, Severity};
+use crate::text::listed;
 use std::collections::BTreeMap;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "refused-topic-config", severity: Severity::Error },
     title: "Topic configs that keep brokers from starting",
-    says: [
+    says: Summary::Counted([
         "topic config has a value that keeps every broker from starting",
         "topic configs have values that keep every broker from starting",
-    ],
+    ]),
     meaning: "A broker reads the configs of all topics when it starts, even those it has no replicas of, and stops \
               with \"Error starting LogManager\" at an invalid value. Running brokers keep working until their next \
               restart. Checked against Kafka 4.4. A value that was valid when it was set can break an upgrade if the \
               new release has a higher minimum.",
-    advice: "Set a valid value, or delete the config, with kafka-configs.sh --bootstrap-controller HOST:PORT --alter \
-             --entity-type topics --entity-name NAME --delete-config KEY. From metadata.version 3.7-IV0 on the \
-             controllers accept this even when no broker is up. Do it before a broker is restarted or upgraded.",
+    advice: "Set a valid value, or delete the config. From metadata.version 3.7-IV0 on the controllers accept this \
+             even when no broker is up. Do it before a broker is restarted or upgraded.",
     kafka: "LogConfig, LogManager.fetchTopicConfigOverrides, BrokerMetadataPublisher, KAFKA-19080",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -51,24 +51,25 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let level = image.features().metadata_version().map_or(0, |(level, _)| level);
     // Kafka: clients find controllers by their registrations.
     let is_reached = level >= levels::CONTROLLERS_REGISTER;
-    let to = if is_reached { controller(context) } else { server(context) };
     if !is_reached {
-        hits.step(None, "start a broker of the release that allowed the value, then change it there");
+        hits.fix(Fix::new("start a broker of the release that allowed the value, then change it there"));
     } else if image.quorum().voter_ids().iter().any(|id| image.cluster().brokers().contains_key(&id.0)) {
         // Kafka: a combined node exits when its broker fails.
         let what = "the controllers are brokers, too: start them first with process.roles=controller, and only the \
                     controller listener in listeners";
-        hits.step(None, what);
+        hits.fix(Fix::new(what));
     }
     for (topic, keys) in topics.iter().take(NAMED) {
-        let (topic, keys) = (shell_word(topic), keys.join(","));
-        let command = format!(
-            "kafka-configs.sh {to} --alter --entity-type topics --entity-name {topic} --delete-config {}",
-            shell_word(&keys)
-        );
-        hits.step(None, command);
+        let change = ConfigChange {
+            entity: vec![("topics", Some((*topic).to_owned()))],
+            delete: keys.iter().map(|key| (*key).to_owned()).collect(),
+            to_controllers: is_reached,
+            ..ConfigChange::default()
+        };
+        let action = format!("delete {} of topic {topic}", listed(keys));
+        hits.fix(Fix::new(action).command(context.command(AdminCommand::AlterConfigs(change))));
     }
     if let more @ 1.. = topics.len().saturating_sub(NAMED) {
-        hits.step(None, format!("the same for {more} more topics"));
+        hits.fix(Fix::new(format!("the same for {more} more topics")));
     }
 }

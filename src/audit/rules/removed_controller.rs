@@ -1,18 +1,19 @@
-use crate::audit::commands::{add_controller, quorum_server};
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::tools::AdminCommand;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "removed-controller", severity: Severity::Warning },
     title: "The disk of a controller that is no longer a voter",
-    says: ["controller is no longer a voter", "controllers are no longer voters"],
+    says: Summary::Counted(["controller is no longer a voter", "controllers are no longer voters"]),
     meaning: "The node was removed from the voters, and its own log records this. In a dynamic quorum it only follows \
               the leader when it starts, and registers again: upgrades are then refused until it supports them. In a \
               static quorum it asks for votes, as long as its own file has it in controller.quorum.voters.",
-    advice: "Leave the node off. To make it a voter again, start it and run kafka-metadata-quorum.sh add-controller on it; \
-             in a static quorum change controller.quorum.voters on every node.",
+    advice: "Leave the node off. To make it a voter again, start it and add it with kafka-metadata-quorum.sh; in a \
+             static quorum change controller.quorum.voters on every node.",
     kafka: "KafkaRaftClient, ControllerRegistrationManager, KIP-853",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -34,18 +35,18 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     };
     let removed = sets.iter().rposition(|(_, votes)| *votes).and_then(|last| sets.get(last.saturating_add(1)));
     let Some((record, _)) = removed else { return };
-    hits.headline(format!("controller {node} is no longer a voter: it was removed {}", context.at(*record)));
+    hits.full_headline(format!("controller {node} is no longer a voter: it was removed {}", context.at(*record)));
     hits.add(&Id::Voter(node.0), *record, format!("removed {}", context.at(*record)));
     let (off, back) = match is_dynamic {
         true => (
             "if it starts, it only follows the leader, and registers again",
-            format!("start it, then run on it: {}", add_controller(&quorum_server(context.image()))),
+            Fix::new("start it, then run this on it").command(context.command(AdminCommand::AddController)),
         ),
         false => (
             "if it starts with its old controller.quorum.voters, it asks for votes",
-            "stop all controllers, and give every node the same controller.quorum.voters".to_owned(),
+            Fix::new("stop all controllers, and give every node the same controller.quorum.voters"),
         ),
     };
-    hits.step(None, format!("leave node {node} off: {off}"));
-    hits.step("to make it a voter again", back);
+    hits.fix(Fix::new(format!("leave node {node} off: {off}")));
+    hits.fix(back.when("to make it a voter again"));
 }

@@ -1,19 +1,24 @@
-use crate::audit::{Check, Directory, Rule};
-use crate::problem::{RuleCode, Severity};
+use crate::audit::fixes::RESTORE_DISK;
+use crate::audit::{Check, Directory, Rule, Summary};
+use crate::problem::{ConsequenceKind, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "removed-directory", severity: Severity::Error },
     title: "Replicas in a log directory that their broker does not have",
-    says: [
-        "partition has a replica in a log directory that its broker does not have",
-        "partitions have replicas in log directories that their brokers do not have",
-    ],
+    says: Summary::Named(
+        "partition",
+        [
+            "has a replica in a log directory that its broker does not have",
+            "have replicas in log directories that their brokers do not have",
+        ],
+    ),
     meaning: "The broker registered without the directory that the replica is assigned to: the disk failed, \
               or was taken out of log.dirs. For brokers the replica is offline.",
     advice: "Compare log.dirs and the meta.properties of the broker's disks with its registration \
-              (kraftlens disks does it), and bring the directory back, or let the broker report where the \
+              (`kraftlens verify` does it), and bring the directory back, or let the broker report where the \
               replica is now.",
     kafka: "DirectoryId.isOnline, BrokerRegistration.directoryIntersection, KIP-858",
+    messages: &[],
     check: Check::Partitions {
         breaks: |case| case.has(Directory::Removed),
         tell: |case| {
@@ -24,6 +29,7 @@ pub(super) const RULE: Rule = Rule {
             };
             (case.partition.last(), what)
         },
-        parts: &[(super::OFFLINE.0, |case| case.partition.is_offline())],
+        parts: &[(ConsequenceKind::Offline, |case| case.partition.is_offline())],
+        fixes: Some(|_, hits| hits.fix_part(ConsequenceKind::Offline, RESTORE_DISK)),
     },
 };

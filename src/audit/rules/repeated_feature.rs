@@ -1,16 +1,20 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "repeated-feature", severity: Severity::Warning },
     title: "Registrations that list a feature twice",
-    says: ["registration lists a feature more than once", "registrations list a feature more than once"],
+    says: Summary::Counted([
+        "registration lists a feature more than once",
+        "registrations list a feature more than once",
+    ]),
     meaning: "Kafka makes a map of the list, in which the last entry of a name counts; a reader that takes \
               the first sees another range. No release writes such a list by itself.",
     advice: "Restart the node: it registers again. If a controller has left, find out whether its registration was \
              written by hand.",
     kafka: "BrokerRegistration, ControllerRegistration",
+    messages: &[],
     check: Check::State(check),
 };
 

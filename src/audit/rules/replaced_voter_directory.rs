@@ -1,25 +1,26 @@
-use crate::audit::commands::{add_controller, quorum_server};
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::ids::Uuid;
+use crate::kafka::tools::AdminCommand;
 use crate::model::Id;
 use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "replaced-voter-directory", severity: Severity::Error },
     title: "A metadata directory that is not the voter's",
-    says: [
+    says: Summary::Counted([
         "metadata directory does not have the directory.id of its voter",
         "metadata directories do not have the directory.ids of their voters",
-    ],
+    ]),
     meaning: "In a dynamic quorum a voter is identified by its node id and directory id. On another disk the node is \
               only an observer, and the quorum has one vote less than it seems. The disk was replaced, formatted \
               again, or put into the wrong machine.",
     advice: "If the directory.id belongs to another voter, put the disks back into their machines. Otherwise start \
-             the other voters first. While they have a leader: kafka-metadata-quorum.sh remove-controller with the \
-             directory id that the quorum knows, then add-controller for this node. Without a leader both commands \
-             time out. If the missing voters never come back, stop this node, copy its metadata directory, write the \
-             directory.id of the voter into meta.properties, and start it: that is a last resort.",
+             the other voters first. While they have a leader, remove the old voter and add this node with \
+             kafka-metadata-quorum.sh. Without a leader both commands time out. If the missing voters never come \
+             back, stop this node, copy its metadata directory, write the directory.id of the voter into \
+             meta.properties, and start it: that is a last resort.",
     kafka: "VoterSet.isVoter, ReplicaKey, KIP-853",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -42,26 +43,23 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             hits.headline(format!("node {node} has the disk of voter {}, so it has no vote", owner.id));
             let words =
                 format!("put the disk back into the machine of node {}, and find that of node {node}", owner.id);
-            return hits.step(None, words);
+            return hits.fix(Fix::new(words));
         }
         if directory.is_none() {
             hits.headline(format!("node {node} has no directory.id, so it has no vote"));
             let words = format!("write directory.id={} into its meta.properties before it starts", voter.directory);
-            return hits.step(None, words);
+            return hits.fix(Fix::new(words));
         }
         hits.headline(format!("node {node} does not have the disk that voter {node} registered, so it has no vote"));
-        hits.step(Fix::LEADERLESS, "start the other voters first");
-        let server = quorum_server(context.image());
-        let remove = format!(
-            "kafka-metadata-quorum.sh {server} remove-controller --controller-id {node} --controller-directory-id {}",
-            voter.directory
-        );
-        hits.step(Fix::LED, remove);
-        hits.step(Fix::LED, format!("then, on this node, run {}", add_controller(&server)));
+        hits.fix(Fix::new("start the other voters first").when(Fix::LEADERLESS));
+        let remove = context.command(AdminCommand::RemoveController(node, voter.directory));
+        hits.fix(Fix::new("remove the old voter").when(Fix::LED).command(remove));
+        let add = context.command(AdminCommand::AddController);
+        hits.fix(Fix::new("then run this on the node, to add it again").when(Fix::LED).command(add));
         let last = format!(
             "save a copy of the metadata directory, write directory.id={} into meta.properties, and start this node",
             voter.directory
         );
-        hits.step("if the others are lost", last);
+        hits.fix(Fix::new(last).when("if the others are lost"));
     }
 }

@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::image::{Voter, VoterSet};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -6,13 +6,14 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "replaced-voters", severity: Severity::Warning },
     title: "Several voters that changed at once",
-    says: ["voter changed together with others", "voters changed together with others"],
+    says: Summary::Counted(["voter changed together with others", "voters changed together with others"]),
     meaning: "Kafka adds or removes one voter at a time, so that the old and new majorities always overlap. If \
               several change in one record, both groups may elect a leader. The record was written by hand or by a \
               tool that restores clusters.",
     advice: "Make sure that no removed voter still runs with its old log. Compare the copies of all controllers \
              (kraftlens compare) if one did.",
     kafka: "VoterSet.hasOverlappingMajority, KIP-853",
+    messages: &[],
     check: Check::State(check),
 };
 

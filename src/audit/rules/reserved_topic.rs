@@ -1,16 +1,18 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::tools::AdminCommand;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "reserved-topic", severity: Severity::Warning },
     title: "A topic with the name of the metadata log",
-    says: ["topic has the name of the metadata log", "topics have the name of the metadata log"],
+    says: Summary::Named("topic", ["has the name of the metadata log", "have the name of the metadata log"]),
     meaning: "A client created a topic __cluster_metadata, which releases up to 3.3 allowed. Its partition needs the \
               same directory as the metadata log, so it can never hold data. The metadata is intact.",
-    advice: "Find out who creates it, and delete the topic: kafka-topics.sh --delete --topic __cluster_metadata. That \
-             leaves the directory alone. Do not delete, move or rename __cluster_metadata-0 by hand.",
+    advice: "Find out who creates it, and delete the topic with kafka-topics.sh. That leaves the directory alone. Do \
+             not delete, move or rename __cluster_metadata-0 by hand.",
     kafka: "Topic.CLUSTER_METADATA_TOPIC_NAME",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -19,4 +21,9 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         let what = format!("id {}, created {}", topic.id(), context.at(topic.record()));
         hits.add(&Id::Topic(topic.id()), topic.record(), what);
     }
+    let delete = context.command(AdminCommand::DeleteTopic("__cluster_metadata".to_owned()));
+    hits.fix(
+        Fix::new("find out who creates the topic, and delete it; that leaves the directory alone").command(delete),
+    );
+    hits.fix(Fix::new("do not delete, move or rename __cluster_metadata-0 by hand"));
 }

@@ -1,18 +1,22 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::ids::NodeId;
 use crate::log::{STATIC_VOTERS, ServerProperties};
-use crate::problem::{Code, RuleCode, Severity};
+use crate::problem::{Code, Fix, RuleCode, Severity};
 use std::collections::BTreeSet;
 use std::path::Path;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "server-properties", severity: Severity::Error },
     title: "A server.properties that keeps the node out of its quorum",
-    says: ["setting of the node does not fit the quorum", "settings of the node do not fit the quorum"],
+    says: Summary::Counted([
+        "setting of the node does not fit the quorum",
+        "settings of the node do not fit the quorum",
+    ]),
     meaning: "With this server.properties the node does not start, or does not find or join the other voters. Nothing \
               is lost or damaged. Reported only when the file is given.",
     advice: "Correct the file and start the node again. Do not format anything, and do not delete quorum-state.",
     kafka: "KafkaConfig.validateValues, QuorumConfig, KIP-853",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -33,9 +37,9 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         authorizer(context, file),
     ];
     for Fault { what, fix } in all.into_iter().flatten() {
-        hits.headline(what.clone());
+        hits.full_headline(what.clone());
         hits.add_file(&file.path, None, what);
-        hits.step(None, fix);
+        hits.fix(Fix::new(fix));
     }
 }
 

@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::AclPermissionType;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -6,12 +6,13 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "shadowed-acl", severity: Severity::Info },
     title: "ACLs that are shadowed by a broader one",
-    says: ["ACL is shadowed by another one", "ACLs are shadowed by other ones"],
+    says: Summary::Counted(["ACL is shadowed by another one", "ACLs are shadowed by other ones"]),
     meaning: "A broader ACL covers the same principal and resource. It either grants the same or denies what this one \
               allows, and DENY always wins. A shadowed ALLOW may still imply DESCRIBE.",
-    advice: "If the broader ACL is intended, remove the narrow one with kafka-acls.sh --remove. If access is denied \
-             by mistake, remove or narrow the DENY.",
+    advice: "If the broader ACL is intended, remove the narrow one with kafka-acls.sh. If access is denied by \
+             mistake, remove or narrow the DENY.",
     kafka: "StandardAuthorizerData.authorize",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,26 +1,33 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::secrets::REDACTED;
+use crate::kafka::tools::{AdminCommand, ConfigChange};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
+use std::collections::BTreeSet;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "shadowed-static-config", severity: Severity::Info },
     title: "Static configs that a dynamic config overrides",
-    says: ["static config is overridden by a dynamic config", "static configs are overridden by dynamic configs"],
+    says: Summary::Counted([
+        "static config is overridden by a dynamic config",
+        "static configs are overridden by dynamic configs",
+    ]),
     meaning: "A dynamic config overrides server.properties, even after a restart, so editing the file has no effect. \
               Reported when the file's value is neither Kafka's default nor what most other brokers use.",
-    advice: "Keep one of the two. To make the file apply again, run kafka-configs.sh --alter --entity-type brokers \
-             --entity-name N --delete-config KEY. For the cluster default, use --entity-default instead of the name.",
+    advice: "Keep one of the two. To make the file apply again, delete the dynamic config with kafka-configs.sh.",
     kafka: "DynamicBrokerConfig, RegisterBrokerRecord",
+    messages: &[],
     check: Check::State(check),
 };
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let reported = &context.reported;
+    let mut per_broker = BTreeSet::new();
     for shadowed in reported.shadowed(context.image()) {
         let (broker, key) = (shadowed.broker, shadowed.key);
         let file = reported.words(broker, key, shadowed.file);
         let value = shadowed.value.as_deref().unwrap_or(REDACTED);
+        per_broker.extend(shadowed.own.then(|| (broker, key.to_str().into_owned())));
         let by = if shadowed.own { "its dynamic config" } else { "the dynamic cluster default" };
         hits.add(
             &Id::StaticConfig(broker, key.to_str().into()),
@@ -28,4 +35,10 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             format!("{file}; the effective value is {value}, {by}"),
         );
     }
+    hits.fix_each("to make the file apply", |id| {
+        let Id::StaticConfig(broker, key) = id else { return None };
+        let name = per_broker.contains(&(*broker, key.to_string())).then(|| broker.to_string());
+        let change = ConfigChange::delete("brokers", name.as_deref(), key);
+        Some((format!("delete the dynamic {key}"), AdminCommand::AlterConfigs(change)))
+    });
 }

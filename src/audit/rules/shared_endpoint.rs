@@ -1,5 +1,6 @@
-use crate::audit::commands::server;
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
+use crate::ids::NodeId;
+use crate::kafka::tools::AdminCommand;
 use crate::model::Id;
 use crate::problem::{Fix, RuleCode, Severity};
 use crate::source::RecordRef;
@@ -10,14 +11,14 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "shared-endpoint", severity: Severity::Warning },
     title: "Nodes that share an address",
-    says: ["node has the same address as another node", "nodes have the same address as another node"],
+    says: Summary::Named("node", ["has the same address as another node", "have the same address as another node"]),
     meaning: "Only one process can listen on a host and port. Either one of the brokers was replaced under a new id, \
               or clients reach the wrong one. Voters that all use localhost or one load balancer cannot reach each \
               other, and elect no leader.",
-    advice: "If a node is gone, move the replicas of the old broker id with kafka-reassign-partitions.sh and remove \
-             it with kafka-cluster.sh unregister --id N. If both run, give each its own host and port in \
-             advertised.listeners.",
+    advice: "If a node is gone, move the replicas of the old broker id with kafka-reassign-partitions.sh and \
+             unregister it. If both run, give each its own host and port in advertised.listeners.",
     kafka: "advertised.listeners, RegisterBrokerRecord, VotersRecord",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -52,8 +53,7 @@ impl Taken {
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let image = context.image();
-    hits.follows("out of sync", context.address.out_of_sync, None);
-    hits.follows("too few in sync", context.address.read_only, None);
+    hits.short_of_replicas(context.address);
     if context.address.out_of_sync > 0 {
         hits.weigh(Severity::Error);
     }
@@ -112,10 +112,10 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             let since = context.since(since);
             let what = format!("at {address}, where controller {other} is registered {since}");
             hits.add(&Id::Controller(controller.id), controller.registration, what);
-            hits.step(
-                None,
-                format!("if tools must reach controller {}, give it its own address in listeners", controller.id),
-            );
+            hits.fix(Fix::new(format!(
+                "if tools must reach controller {}, give it its own address in listeners",
+                controller.id
+            )));
         }
     }
 }
@@ -127,16 +127,15 @@ fn of_brokers(context: &Context<'_>, ids: &[i32], hits: &mut Violations<'_>) {
         format!("give each of brokers {} its own address in advertised.listeners, and restart them", listed(ids));
     match down.as_slice() {
         _ if ids.is_empty() => {}
-        [] => hits.step(None, apart),
+        [] => hits.fix(Fix::new(apart)),
         [first, ..] => {
             let gone = format!(
-                "move the replicas of broker {} with kafka-reassign-partitions.sh, then kafka-cluster.sh unregister {} \
-                 --id {first}",
-                listed(&down),
-                server(context)
+                "move the replicas of broker {} with kafka-reassign-partitions.sh, then unregister it",
+                listed(&down)
             );
-            hits.step("if it is gone", gone);
-            hits.step("if all are in use", apart);
+            let unregister = context.command(AdminCommand::UnregisterBroker(NodeId(*first)));
+            hits.fix(Fix::new(gone).when("if it is gone").command(unregister));
+            hits.fix(Fix::new(apart).when("if all are in use"));
         }
     }
 }
@@ -145,14 +144,13 @@ fn of_brokers(context: &Context<'_>, ids: &[i32], hits: &mut Violations<'_>) {
 // Checked with Kafka 4.4.0, with three voters at localhost:9093.
 fn of_voters(address: &str, hits: &mut Violations<'_>) {
     hits.weigh(Severity::Error);
-    hits.step(
-        None,
+    hits.fix(Fix::new(
         "give each controller its own address in listeners and advertised.listeners, and restart them one at a time",
-    );
-    hits.step(
-        Fix::LEADERLESS,
-        format!(
+    ));
+    hits.fix(
+        Fix::new(format!(
             "on each controller, forward {address} to another controller until a leader has written the new addresses"
-        ),
+        ))
+        .when(Fix::LEADERLESS),
     );
 }

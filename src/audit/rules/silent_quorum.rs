@@ -1,15 +1,16 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::problem::{RuleCode, Severity};
 use crate::text::{Span, Utc};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "silent-quorum", severity: Severity::Info },
     title: "Periods without an active controller",
-    says: ["period without an active controller", "periods without an active controller"],
+    says: Summary::Counted(["period without an active controller", "periods without an active controller"]),
     meaning: "An active controller writes a record twice a second even when idle (metadata.max.idle.interval.ms). A \
               minute or more without a record means that the controllers were stopped, or could not elect a leader.",
     advice: "If the controllers were not stopped on purpose, check their logs for that period.",
     kafka: "NoOpRecord, KIP-835",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,19 +1,23 @@
-use crate::audit::{Check, Context, Rule, Violations, Watcher};
+use crate::audit::{Check, Context, Rule, Summary, Violations, Watcher};
 use crate::image::Change;
 use crate::kafka::codes::ZkMigrationState;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 use crate::source::RecordRef;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "skipped-migration", severity: Severity::Warning },
     title: "A migration from ZooKeeper that skipped its steps",
-    says: ["migration from ZooKeeper skipped its steps", "migrations from ZooKeeper skipped their steps"],
+    says: Summary::Counted([
+        "migration from ZooKeeper skipped its steps",
+        "migrations from ZooKeeper skipped their steps",
+    ]),
     meaning: "A migration goes from PRE_MIGRATION through MIGRATION, in which the metadata is copied, to \
               POST_MIGRATION. Here one of these steps is missing.",
     advice: "Do not finish this migration: if ZooKeeper still has topics, they would be lost to the cluster. Check what \
              ZooKeeper has, and start the migration again with controllers that are formatted for it.",
     kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
+    messages: &[],
     check: Check::Log(|| Box::new(First::default())),
 };
 
@@ -42,7 +46,7 @@ impl Watcher for First {
             hits.add(&Id::ZkMigration, at, what);
             let fix = "keep ZooKeeper until you have compared its topics with those here: this cluster lacks what was not \
                        copied";
-            hits.step(None, fix);
+            hits.fix(Fix::new(fix));
         } else if let Some((state, at)) = image.migration()
             && ZkMigrationState(state) == ZkMigrationState::MIGRATION
             && copied_nothing(context)

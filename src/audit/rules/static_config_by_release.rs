@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Drift, Rule, Violations};
+use crate::audit::{Check, Context, Drift, Rule, Summary, Violations};
 use crate::kafka::levels::LevelText;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -6,14 +6,15 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "static-config-by-release", severity: Severity::Info },
     title: "Static configs that differ between Kafka releases",
-    says: [
+    says: Summary::Counted([
         "config differs only between brokers on different releases",
         "configs differ only between brokers on different releases",
-    ],
+    ]),
     meaning: "Brokers on the same release agree, so the difference comes from the software, usually a new default. A \
               broker's release is inferred from the highest metadata.version it supports.",
     advice: "Nothing, if you are in the middle of an upgrade. If a value must not change, set it in server.properties.",
     kafka: "RegisterBrokerRecord, AbstractKafkaConfig",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,18 +1,18 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::image::KRAFT_VERSION;
 use crate::model::Id;
 use crate::preflight::VoterSource;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 use crate::text::listed;
 use std::collections::BTreeSet;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "static-voters", severity: Severity::Warning },
     title: "Static voters that are not the voters of the quorum",
-    says: [
+    says: Summary::Counted([
         "mismatch between controller.quorum.voters and the log",
         "mismatches between controller.quorum.voters and the log",
-    ],
+    ]),
     meaning: "With kraft.version 1 the voters are in the log, and Raft ignores controller.quorum.voters. The \
               controller still requires a registration for each id in it when it decides on an upgrade: one that is \
               gone blocks every upgrade. In a static quorum nodes with different voter lists can elect two leaders. \
@@ -21,6 +21,7 @@ pub(super) const RULE: Rule = Rule {
              controller.quorum.bootstrap.servers. In a static one give every node the same \
              controller.quorum.voters: bootstrap servers alone give it no voters.",
     kafka: "QuorumFeatures, controller.quorum.voters, IgnoredStaticVoters",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -41,21 +42,21 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         let what = "the quorum is dynamic, but controller.quorum.voters is still set";
         hits.add(&Id::Feature(KRAFT_VERSION.into()), record, what);
         let fix = "take controller.quorum.voters out of the files, and set controller.quorum.bootstrap.servers";
-        hits.step(None, fix);
+        hits.fix(Fix::new(fix));
     }
     let in_list: BTreeSet<i32> = given.ids.iter().copied().collect();
     let voters: BTreeSet<i32> = voters.into_iter().collect();
     if quorum.voters().is_none() && in_list != voters {
         hits.weigh(Severity::Error);
-        hits.says(["voter differs between controller.quorum.voters and the log: older releases refuse to start", "voters differ between controller.quorum.voters and the log: older releases refuse to start, and newer ones can elect two leaders"]);
+        hits.says(Summary::Counted(["voter differs between controller.quorum.voters and the log: older releases refuse to start", "voters differ between controller.quorum.voters and the log: older releases refuse to start, and newer ones can elect two leaders"]));
         let old: Vec<i32> = voters.iter().copied().collect();
-        hits.step(
-            "to go back",
-            format!("list {} in controller.quorum.voters of every node, and nobody else", listed(&old)),
+        hits.fix(
+            Fix::new(format!("list {} in controller.quorum.voters of every node, and nobody else", listed(&old)))
+                .when("to go back"),
         );
         let change = "stop all controllers, and give every node the same controller.quorum.voters. Delete the file \
                       quorum-state where it has the old voters, and nothing else. Then start them all";
-        hits.step("to change the voters", change);
+        hits.fix(Fix::new(change).when("to change the voters"));
     }
     let is_registered = |id: &i32| members.controllers.contains_key(id);
     for id in in_list.difference(&voters) {

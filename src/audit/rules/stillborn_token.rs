@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::ids::Timestamp;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -8,13 +8,16 @@ use crate::text::Utc;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "stillborn-token", severity: Severity::Warning },
     title: "Delegation tokens that expired before they were issued",
-    says: ["delegation token expired before it was issued", "delegation tokens expired before they were issued"],
+    says: Summary::Counted([
+        "delegation token expired before it was issued",
+        "delegation tokens expired before they were issued",
+    ]),
     meaning: "Nobody could ever log in with them: the requested lifetime was too short or negative, or the clocks of \
               the controllers differ.",
     advice: "Compare the clocks of the controllers, and delegation.token.expiry.time.ms with \
-             delegation.token.max.lifetime.ms on each. Then create the token again with \
-             kafka-delegation-tokens.sh --create.",
+             delegation.token.max.lifetime.ms on each. Then create the token again with kafka-delegation-tokens.sh.",
     kafka: "DelegationTokenControlManager.createDelegationToken, KAFKA-17315",
+    messages: &[],
     check: Check::State(check),
 };
 

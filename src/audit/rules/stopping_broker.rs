@@ -1,5 +1,5 @@
 use super::stuck_shutdown::LONG;
-use crate::audit::{Check, Context, Placement, Rule, Violations};
+use crate::audit::{Check, Context, Placement, Rule, Summary, Violations};
 use crate::image::Broker;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -8,12 +8,13 @@ use crate::text::Thousands;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "stopping-broker", severity: Severity::Info },
     title: "Brokers in controlled shutdown",
-    says: ["broker is in controlled shutdown", "brokers are in controlled shutdown"],
+    says: Summary::Named("broker", ["is in controlled shutdown", "are in controlled shutdown"]),
     meaning: "The broker asked to shut down, and the controller is moving its leaderships away. It is fenced when \
               that is done. A shutdown of ten minutes or more is reported as stuck-shutdown.",
     advice: "Nothing, if it is being restarted. Partitions that it still leads have no other replica in sync: they go \
              offline when it stops.",
     kafka: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -38,5 +39,8 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             let what = leads(&placed.unwrap_or_default());
             hits.add(&Id::Broker(broker.id), broker.shutdown_by, what);
         }
+    }
+    if !context.has_fenced_broker() {
+        hits.short_of_replicas(context.down);
     }
 }

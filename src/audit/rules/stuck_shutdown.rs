@@ -1,5 +1,5 @@
 use super::stopping_broker::{lasts, leads};
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 use crate::text::{Span, Thousands};
@@ -7,10 +7,13 @@ use crate::text::{Span, Thousands};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "stuck-shutdown", severity: Severity::Warning },
     title: "Brokers stuck in controlled shutdown",
-    says: [
-        "broker has been in controlled shutdown for ten minutes or more",
-        "brokers have been in controlled shutdown for ten minutes or more",
-    ],
+    says: Summary::Named(
+        "broker",
+        [
+            "has been in controlled shutdown for ten minutes or more",
+            "have been in controlled shutdown for ten minutes or more",
+        ],
+    ),
     meaning: "A controlled shutdown takes seconds, or minutes if many leaders have to move. Then the broker stops and \
               is fenced. This one was never fenced: either it hangs but still sends heartbeats, or it stopped and \
               cannot register again.",
@@ -18,6 +21,7 @@ pub(super) const RULE: Rule = Rule {
              have no other replica in sync. If it leads nothing, it may be killed. If it was started again and does \
              not register, see KAFKA-19047.",
     kafka: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager, KAFKA-19047",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -38,5 +42,8 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         };
         let what = format!("{}, for {}; {}{in_sync}", context.since(broker.shutdown_by), Span(lasts), leads(&placed));
         hits.add(&Id::Broker(broker.id), broker.shutdown_by, what);
+    }
+    if !context.has_fenced_broker() {
+        hits.short_of_replicas(context.down);
     }
 }

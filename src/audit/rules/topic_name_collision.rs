@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::image::Topic;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -8,11 +8,15 @@ use std::sync::Arc;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "topic-name-collision", severity: Severity::Warning },
     title: "Topics whose names collide in metrics",
-    says: ["topic has a name that collides with another topic's", "topics have names that collide with other topics"],
+    says: Summary::Named(
+        "topic",
+        ["has a name that collides with another topic's", "have names that collide with other topics"],
+    ),
     meaning: "Metric names do not distinguish a period from an underscore, so both topics report under one name. \
               Kafka refuses to create the second topic, so these were created some other way.",
     advice: "Read metrics of these topics with care, and move one of them to another name.",
     kafka: "Topic.unifyCollisionChars, ReplicationControlManager.createTopics",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,16 +1,17 @@
-use crate::audit::{Befallen, Check, Context, PastOfPartitions, Rule};
+use crate::audit::{Befallen, Check, Context, PastOfPartitions, Rule, Summary};
 use crate::image::Partition;
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unclean-election", severity: Severity::Warning },
     title: "Past unclean elections",
-    says: ["partition had an unclean election", "partitions had unclean elections"],
+    says: Summary::Named("partition", ["had an unclean election", "had unclean elections"]),
     meaning: "An out-of-sync replica was elected, and the records it lacked are lost. Reported for elections that are \
               still in the log, if the partition has recovered since.",
     advice: "Inform the topic owners, with the time. Topics that must not lose data need \
              unclean.leader.election.enable=false.",
     kafka: "PartitionChangeBuilder, LeaderRecoveryState, TopicDelta",
+    messages: &[],
     check: Check::Log(|| Box::new(PastOfPartitions::new(elected, loses_nothing).with_help(save))),
 };
 

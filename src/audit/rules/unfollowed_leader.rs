@@ -1,5 +1,5 @@
 use crate::activity::Election;
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::ids::NodeId;
 use crate::model::Id;
 use crate::problem::{Fix, RuleCode, Severity};
@@ -9,13 +9,17 @@ use std::collections::BTreeSet;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unfollowed-leader", severity: Severity::Error },
     title: "A leader that wins every election, but that no voter follows",
-    says: ["leader is elected, but no voter fetches from it", "leaders are elected, but no voter fetches from them"],
+    says: Summary::Counted([
+        "leader is elected, but no voter fetches from it",
+        "leaders are elected, but no voter fetches from them",
+    ]),
     meaning: "A candidate connects to the voters for their votes, but they must connect to the leader to fetch. If \
               only the first works, the leader resigns after a few seconds and is elected again. It never becomes the \
               active controller, and nothing is committed.",
     advice: "Check that the other voters can connect to the leader: its address, the firewall, certificates and \
              authentication. Do not format, and do not delete quorum-state.",
     kafka: "LeaderState.timeUntilCheckQuorumExpires, KafkaRaftClient",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,20 +1,20 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unknown-controller-tag", severity: Severity::Warning },
     title: "Controller registrations with an unknown tagged field",
-    says: [
+    says: Summary::Counted([
         "controller registration has a tagged field that no known release writes",
         "controller registrations have tagged fields that no known release writes",
-    ],
+    ]),
     meaning: "A fork may have decommissioned the controller in this way. Stock Kafka skips the field and does not \
               write it into its snapshots, so it is lost with the next one.",
     advice: "Ask whoever maintains the fork what the field means. If it decommissions the controller, do that again \
-             with the fork's current version, or from metadata.version 4.4-IV2 on remove the registration with \
-             kafka-cluster.sh unregister-controller --id N.",
+             with the fork's current version, or unregister it from metadata.version 4.4-IV2 on.",
     kafka: "RegisterControllerRecord, KAFKA-20395",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::ScramMechanism;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -6,13 +6,14 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unknown-scram-mechanism", severity: Severity::Warning },
     title: "SCRAM credentials with an unknown mechanism",
-    says: ["SCRAM credential has an unknown mechanism", "SCRAM credentials have unknown mechanisms"],
+    says: Summary::Counted(["SCRAM credential has an unknown mechanism", "SCRAM credentials have unknown mechanisms"]),
     meaning: "Nobody can log in with them, and no tool lists them. A broker that starts stops reading credentials at \
               the first of them, so other users cannot log in there either. The next snapshot writes the mechanism as \
               0, which merges a user's unknown credentials.",
-    advice: "Set the password again with kafka-configs.sh --alter --entity-type users, using SCRAM-SHA-256 or \
-             SCRAM-SHA-512. Nothing removes the old credential.",
+    advice: "Set the password again with kafka-configs.sh, using SCRAM-SHA-256 or SCRAM-SHA-512. Nothing removes the \
+             old credential.",
     kafka: "ScramMechanism.fromType, ScramImage, ScramPublisher",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::levels::LevelText;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -7,14 +7,14 @@ use std::net::IpAddr;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unmatched-acl-host", severity: Severity::Warning },
     title: "ACLs that can never match a client address",
-    says: ["ACL has a host that never matches a client", "ACLs have hosts that never match a client"],
+    says: Summary::Counted(["ACL has a host that never matches a client", "ACLs have hosts that never match a client"]),
     meaning: "Kafka compares the host of an ACL with the address of the client, as Java writes it: a host name never \
               matches, nor does a short form of an IPv6 address. Such a DENY has no effect. Ranges (10.0.0.0/8) are \
               matched by brokers of 4.4 and later, and may be added from metadata.version 4.4-IV1 (32) on: an older \
               range takes effect with the upgrade.",
-    advice: "Add an ACL with the address that the authorizer's log shows, and remove this one with \
-             kafka-acls.sh --remove.",
+    advice: "Add an ACL with the address that the authorizer's log shows, and remove this one with kafka-acls.sh.",
     kafka: "StandardAuthorizerData.findResult, CidrUtils",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,20 +1,21 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::fixes::{GONE, remove_voters};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::levels;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unregistered-voter", severity: Severity::Warning },
     title: "Voters that did not register",
-    says: ["voter is not registered as a controller", "voters are not registered as controllers"],
+    says: Summary::Counted(["voter is not registered as a controller", "voters are not registered as controllers"]),
     meaning: "From metadata.version 3.7-IV0 on every controller registers when it starts. One that has not has been \
               down since, or cannot reach the active controller. The quorum may have lost a member without anybody \
               noticing, and in a static quorum upgrades are refused.",
     advice: "Start the controller, or check its log to see why it does not register. If it will not come back, take \
-             it out of the voters. With kraft.version 1, run kafka-metadata-quorum.sh remove-controller \
-             --controller-id N --controller-directory-id ID. In a static quorum, remove it from \
-             controller.quorum.voters in the file of every node.",
+             it out of the voters: with kafka-metadata-quorum.sh, or in a static quorum from controller.quorum.voters \
+             in the file of every node.",
     kafka: "ControllerRegistrationManager, QuorumFeatures",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -35,4 +36,6 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             hits.add(&Id::Voter(voter.0), record, "no registration");
         }
     }
+    hits.fix(Fix::new("start the controller, or check its log to see why it does not register"));
+    remove_voters(context, hits, GONE);
 }

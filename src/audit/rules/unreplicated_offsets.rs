@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::image::Topic;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -8,13 +8,14 @@ use std::collections::BTreeSet;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unreplicated-offsets", severity: Severity::Warning },
     title: "Internal topics with a single replica",
-    says: ["topic has only one replica", "topics have only one replica"],
+    says: Summary::Named("topic", ["has only one replica", "have only one replica"]),
     meaning: "Consumer groups and transactions stop while the broker with their partition is down, however well the other \
               topics are replicated. This is a warning if other topics are replicated and one broker holds all \
               partitions. Clusters with a single broker are not checked.",
     advice: "Add replicas with kafka-reassign-partitions.sh. Changing offsets.topic.replication.factor does not affect \
              an existing topic.",
     kafka: "offsets.topic.replication.factor, transaction.state.log.replication.factor",
+    messages: &[],
     check: Check::State(check),
 };
 

@@ -1,23 +1,22 @@
-use crate::audit::commands::server;
-use crate::audit::{Check, Context, Rule, Violations};
-use crate::ids::NodeId;
+use crate::audit::fixes::{GONE, can_unregister_controllers, retire_controller, unregister_broker};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
 use crate::model::Id;
 use crate::preflight::Member;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unsupported-feature", severity: Severity::Warning },
     title: "Nodes that do not support a finalized feature",
-    says: ["node does not support a finalized feature", "nodes do not support a finalized feature"],
+    says: Summary::Named("node", ["does not support a finalized feature", "do not support a finalized feature"]),
     meaning: "A broker that registers must support every finalized level, so this one was down when the level was \
               raised: it cannot come back on its old release. A controller stops when it reads the level. Controllers \
               are not checked if they are decommissioned, or below metadata.version 3.7-IV0.",
-    advice: "Upgrade the node before you start it. If it will not come back, remove a broker with kafka-cluster.sh \
-             unregister --id N, and from metadata.version 4.4-IV2 on a controller with kafka-cluster.sh \
-             unregister-controller --id N.",
+    advice: "Upgrade the node before you start it. If it will not come back, unregister it; a controller needs \
+             metadata.version 4.4-IV2 for that.",
     kafka: "ClusterControlManager.registerBroker, FeatureControlManager.replay",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -30,7 +29,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         hits.headline(format!("Kafka {release} does not start on metadata.version {}", LevelText(level)));
         hits.add(&Id::Feature(METADATA_VERSION.into()), at, format!("raised {}", context.at(at)));
         hits.weigh(Severity::Error);
-        return hits.step(None, format!("start the nodes with Kafka {needed} or later"));
+        return hits.fix(Fix::new(format!("start the nodes with Kafka {needed} or later")));
     }
     let brokers = members.brokers.values().map(|m| (Id::Broker(m.id), m));
     let controllers = members.controllers.values();
@@ -41,33 +40,17 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     // kraft.version is decided by the voters, not by registrations.
     let others = members.features.iter().map(|(name, level)| (&**name, *level));
     finalised.extend(others.filter(|(name, _)| *name != KRAFT_VERSION));
-    let voters = context.image().quorum().voter_ids();
-    let (mut of_brokers, mut of_controllers) = (Vec::new(), Vec::new());
     for (key, member) in brokers.chain(controllers) {
         let short = finalised.iter();
         let short: Vec<String> = short.filter_map(|(name, level)| lacks(member, name, *level)).collect();
         if !short.is_empty() {
             hits.add(&key, member.registration, short.join(", "));
-            match key {
-                Id::Broker(_) => of_brokers.push(member.id),
-                // Do not advise unregistering a voter.
-                _ if voters.contains(&NodeId(member.id)) => {}
-                _ => of_controllers.push(member.id),
-            }
         }
     }
-    hits.step(None, "upgrade the node before you start it");
-    let server = server(context);
-    let mut remove = |command: &str, ids: &[i32]| {
-        if let Some((first, others)) = ids.split_first() {
-            hits.step("if it never comes back", format!("kafka-cluster.sh {command} {server} --id {first}"));
-            hits.repeat_for(others);
-        }
-    };
-    remove("unregister", &of_brokers);
-    if members.metadata_version >= Some(levels::CONTROLLERS_UNREGISTER) {
-        remove("unregister-controller", &of_controllers);
-    }
+    hits.fix(Fix::new("upgrade the node before you start it"));
+    let unregister_controller =
+        |id: &Id| retire_controller(context, id).filter(|_| can_unregister_controllers(context));
+    hits.fix_each(GONE, |id| unregister_broker(id).or_else(|| unregister_controller(id)));
 }
 
 /// Describes the mismatch if the node does not support `level`.

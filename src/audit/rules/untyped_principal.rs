@@ -1,19 +1,20 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "untyped-principal", severity: Severity::Error },
     title: "ACLs whose principal has no type",
-    says: [
+    says: Summary::Counted([
         "ACL has a principal without a type, so requests for its resource fail",
         "ACLs have principals without a type, so requests for their resources fail",
-    ],
+    ]),
     meaning: "A principal is a type and a name, as in User:alice. Without the colon the authorizer throws an \
               exception, so every request for the resource fails, except for super users. Kafka's own tools refuse \
               such an ACL: something else wrote it.",
-    advice: "Remove the ACL with kafka-acls.sh --remove as a super user, and add it again for User:NAME.",
+    advice: "Remove the ACL with kafka-acls.sh as a super user, and add it again with User: before the name.",
     kafka: "StandardAcl.kafkaPrincipal, StandardAuthorizerData",
+    messages: &[],
     check: Check::State(check),
 };
 

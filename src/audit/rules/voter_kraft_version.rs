@@ -1,16 +1,21 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::fixes::{GONE, remove_voters};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "voter-kraft-version", severity: Severity::Error },
     title: "Voters that do not support the finalized kraft.version",
-    says: ["voter does not support the finalized kraft.version", "voters do not support the finalized kraft.version"],
+    says: Summary::Counted([
+        "voter does not support the finalized kraft.version",
+        "voters do not support the finalized kraft.version",
+    ]),
     meaning: "The voter set lists which levels of kraft.version each voter supports. One that does not support the \
               current level cannot read the voter set that it is part of: it stops, and the quorum loses a member.",
-    advice: "Upgrade the controller; when it starts it brings its entry up to date. If it will not come back, take \
-             it out with kafka-metadata-quorum.sh remove-controller --controller-id N --controller-directory-id ID.",
+    advice: "Upgrade the controller; when it starts it brings its entry up to date. If it will not come back, remove \
+             it from the voters.",
     kafka: "VoterSet.supportsVersion, UpdateVoterHandler, KIP-853",
+    messages: &[],
     check: Check::State(check),
 };
 
@@ -26,4 +31,6 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             hits.add(&Id::Voter(voter.id.0), set.record, what);
         }
     }
+    hits.fix(Fix::new("upgrade the controller; when it starts it brings its entry up to date"));
+    remove_voters(context, hits, GONE);
 }

@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 use crate::record::MetadataRecord;
@@ -6,12 +6,15 @@ use crate::record::MetadataRecord;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "weak-scram", severity: Severity::Warning },
     title: "SCRAM credentials with few iterations",
-    says: ["SCRAM credential has fewer than 4096 iterations", "SCRAM credentials have fewer than 4096 iterations"],
+    says: Summary::Counted([
+        "SCRAM credential has fewer than 4096 iterations",
+        "SCRAM credentials have fewer than 4096 iterations",
+    ]),
     meaning: "The fewer iterations, the faster passwords are guessed from a copy of this log. Kafka accepts none \
               below 4096, so something else wrote them.",
-    advice: "Set the password again: kafka-configs.sh --alter --entity-type users --entity-name USER --add-config \
-             'SCRAM-SHA-512=[iterations=8192,password=...]'.",
+    advice: "Set the password again with kafka-configs.sh, with 4096 iterations or more.",
     kafka: "ScramMechanism.minIterations, ScramControlManager",
+    messages: &[],
     check: Check::State(check),
 };
 

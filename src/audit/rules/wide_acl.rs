@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Rule, Violations};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::{AclOperation, AclPermissionType, AclResourceType};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -6,15 +6,16 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "wide-acl", severity: Severity::Warning },
     title: "ACLs that let everyone in everywhere",
-    says: [
+    says: Summary::Counted([
         "ACL grants everyone more than DESCRIBE on a whole resource type",
         "ACLs grant everyone more than DESCRIBE on a whole resource type",
-    ],
+    ]),
     meaning: "User:* matches every user, including unauthenticated ones (User:ANONYMOUS). Reported when it grants \
               more than DESCRIBE on the cluster or on all resources of a type. Anyone with ALTER on the cluster can \
               grant themselves any permission.",
-    advice: "Find out who needs it, grant it to them by name, and remove this one with kafka-acls.sh --remove.",
+    advice: "Find out who needs it, grant it to them by name, and remove this one with kafka-acls.sh.",
     kafka: "StandardAuthorizerData.authorize, StandardAcl",
+    messages: &[],
     check: Check::State(check),
 };
 

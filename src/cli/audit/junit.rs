@@ -79,9 +79,9 @@ fn words(problem: &Problem) -> String {
     for object in problem.evidence.iter().flat_map(|evidence| &evidence.objects) {
         lines.push(format!("{}: {} ({})", object.object, object.what, object.place));
     }
-    lines.extend(problem.fixes.iter().map(|step| match step.when {
-        Some(when) => format!("{when}: {}", step.action),
-        None => step.action.clone(),
-    }));
+    for fix in &problem.fixes {
+        lines.push(fix.when.map_or_else(|| fix.action.clone(), |when| format!("{when}: {}", fix.action)));
+        lines.extend(fix.command.as_ref().map(ToString::to_string));
+    }
     lines.join("\n")
 }

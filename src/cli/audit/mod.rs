@@ -23,7 +23,7 @@ use crate::log::Log;
 use crate::overview::{Comparison, Kin, namesakes};
 use crate::page::{Page, Row, Tone, test_for};
 use crate::preflight::Given;
-use crate::problem::{Code, Problem, Severity};
+use crate::problem::{Code, ConsequenceKind, Problem, Severity};
 use crate::text::{Thousands, counted, parse_time};
 use clap::{Args, ValueEnum};
 use std::collections::BTreeSet;
@@ -315,11 +315,11 @@ fn list(cause: &Cause, audit: &Audit, path: &str, common: &Common) -> Option<Str
     const NAMED: u64 = 3;
     let problem = &cause.problem;
     let is_many = problem.evidence.as_ref().is_some_and(|evidence| evidence.count > NAMED);
-    let follows = |what| problem.consequences.iter().any(|follows| follows.what == what && follows.partitions > 1);
-    let test = match test_for(problem.code.as_str()) {
+    let follows = |kind| problem.consequence(kind).is_some_and(|follows| follows.partitions > 1);
+    let test = match test_for(problem.code) {
         Some(test) if is_many => test,
-        _ if follows("offline") => "offline",
-        _ if follows("out of sync") => "underReplicated",
+        _ if follows(ConsequenceKind::Offline) => "offline",
+        _ if follows(ConsequenceKind::OutOfSync) => "underReplicated",
         _ => return None,
     };
     let mut words = vec!["list", "partitions", path, "--where", test];

@@ -331,7 +331,7 @@ fn evidence(found: &Evidence) -> Fields {
 
 fn consequence(follows: &Consequence) -> Fields {
     Fields::new()
-        .with("what", follows.what)
+        .with("what", follows.kind.label())
         .with("partitions", follows.partitions)
         .with("first", follows.first.as_deref())
 }

@@ -5,7 +5,8 @@ mod damage;
 mod voters;
 
 use super::{ClusterReport, Comparison, CopyReport, ForkReport, MemberReport, VoterList};
-use crate::audit::{add_controller, is_of_copy, quorum_server};
+use crate::analysis::admin_endpoints;
+use crate::audit::is_of_copy;
 use crate::compare::{AtStake, Election, Unseen, Verdict};
 use crate::diagnosis::first_problem;
 use crate::ids::NodeId;
@@ -279,7 +280,11 @@ impl<'a> Names<'a> {
 
     fn server(&self) -> String {
         let image = self.states.get(self.best()).map(State::image);
-        image.map_or_else(String::new, quorum_server)
+        let endpoints = image.map(admin_endpoints).unwrap_or_default();
+        match (endpoints.controllers.as_slice(), endpoints.broker) {
+            ([], broker) => format!("--bootstrap-server {}", broker.as_deref().unwrap_or("HOST:9092")),
+            (all, _) => format!("--bootstrap-controller {}", all.join(",")),
+        }
     }
 
     /// Two quorums continued alone.
@@ -643,4 +648,8 @@ impl<'a> Names<'a> {
         let words = format!("The {count} copies agree, but {name} cannot follow: its log ends inside a batch.");
         Some(Answer::new(Severity::Error, words).steps(self.refilled(&[stuck])))
     }
+}
+
+fn add_controller(server: &str) -> String {
+    crate::kafka::tools::AdminCommand::AddController.argv(&[server]).join(" ")
 }

@@ -239,7 +239,7 @@ fn a_replica_on_a_lost_disk_does_not_lead() {
     };
     let (offline, lost) = on(Uuid::LOST);
     assert!(offline.because.is_some(), "{offline:?}");
-    let follows: Vec<_> = lost.unwrap().consequences.iter().map(|all| (all.what, all.partitions)).collect();
+    let follows: Vec<_> = lost.unwrap().consequences.iter().map(|all| (all.kind.label(), all.partitions)).collect();
     assert_eq!(follows, [("offline", 1)]);
     let (offline, lost) = on(D1);
     assert_eq!((offline.because, lost), (None, None));

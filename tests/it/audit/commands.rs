@@ -3,13 +3,19 @@
 use super::audited;
 use crate::made::{U, broker, cluster, config, feature, partition, topic};
 use kraftlens::audit::Parameters;
+use kraftlens::ids::NodeId;
+use kraftlens::problem::{Code, Consequence, Severity};
 use kraftlens::record::{RecordBuilder, fields, record};
 
 #[track_caller]
 fn assert_advises(more: &[RecordBuilder], words: &str) {
     let records: Vec<_> = (0..).step_by(600).zip(cluster().into_iter().chain(more.iter().cloned())).collect();
     let ruled = audited(&records, &Parameters::default()).ruled;
-    let steps: Vec<_> = ruled.iter().flat_map(|problem| &problem.fixes).map(|step| &step.action).collect();
+    let steps: Vec<_> = ruled
+        .iter()
+        .flat_map(|problem| &problem.fixes)
+        .filter_map(|fix| Some(fix.command.as_ref()?.to_string()))
+        .collect();
     assert!(steps.iter().any(|step| step.contains(words)), "{words} in {steps:#?}");
 }
 
@@ -51,5 +57,38 @@ fn bash_reads_a_name_on_a_page_as_it_was() {
             let ran = std::process::Command::new("bash").args(["-c", &lines.join("\n")]).output().unwrap();
             assert_eq!(String::from_utf8(ran.stdout).unwrap(), format!("{name}b c{name}"), "{lines:?}");
         }
+    }
+}
+
+#[test]
+fn starting_a_broker_is_known_to_the_plan() {
+    let (down, later) = (broker(2, 3, 33, "a", &[]).set("Fenced", true), record("NoOpRecord", 0));
+    let records: Vec<_> = (0..).step_by(600).zip(cluster().into_iter().chain([down, later])).collect();
+    let ruled = audited(&records, &Parameters::default()).ruled;
+    let down = ruled.iter().find(|problem| problem.code == Code::BROKER_DOWN).unwrap();
+    assert_eq!(down.fixes[0].starts_brokers, [NodeId(2)]);
+}
+
+/// Whatever becomes of a broker, the partitions that miss it can be found by the code of their own rule.
+#[test]
+fn symptoms_are_found_under_every_cause() {
+    let fenced = || broker(2, 3, 33, "a", &[]).set("Fenced", true);
+    let unregistered = record("UnregisterBrokerRecord", 0).set("BrokerId", 2).set("BrokerEpoch", 2i64);
+    for (cause, change, seconds) in [
+        ("broker-down", vec![fenced()], 3600),
+        ("gone-broker", vec![fenced()], 2 * 86_400),
+        ("unregistered-broker", vec![fenced().set("BrokerEpoch", 2i64), unregistered], 3600),
+    ] {
+        let min_isr = config(2, "u", "min.insync.replicas", Some("2"));
+        let short = [topic("u", U), partition(U, 0, &[1, 2]).set("Isr", vec![1]), min_isr];
+        let mut records: Vec<_> = cluster().into_iter().chain(short).chain(change).map(|r| (0, r)).collect();
+        let shrunk = crate::made::change(0).set("Isr", vec![1, 3]);
+        records.push((0, shrunk));
+        records.extend((1..=seconds / 50).map(|n| (n * 50, record("NoOpRecord", 0))));
+        let ruled = audited(&records, &Parameters::default()).ruled;
+        let problem = ruled.iter().find(|problem| problem.code.as_str() == cause).expect(cause);
+        let symptoms: Vec<_> = problem.consequences.iter().filter_map(Consequence::code).collect();
+        assert_eq!(symptoms, [Code::UNDER_MIN_ISR, Code::UNDER_REPLICATED_PARTITION], "{cause}");
+        assert_eq!(problem.severity, Severity::Error, "{cause}");
     }
 }
