@@ -144,6 +144,12 @@ impl Seeds {
             "folder" => self.folders(),
             "archive" => self.archives(),
             "properties" => self.properties(),
+            "server_log" => {
+                let messages = kraftlens::problem::Code::ALL.iter().flat_map(|code| code.messages());
+                messages
+                    .map(|message| format!("[2026-01-01] ERROR\n{message}\n\tat Kafka.main\n").into_bytes())
+                    .collect()
+            }
             "glob" => texts(GLOBS),
             "filter" => filters(),
             "browser" => texts(SCRIPTS),

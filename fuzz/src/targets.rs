@@ -35,6 +35,7 @@ pub const ALL: &[Target] = &[
     ("properties", properties),
     ("folder", folder),
     ("archive", archive),
+    ("server_log", server_log),
     ("glob", glob),
     ("filter", filter),
     #[cfg(feature = "tui")]
@@ -485,6 +486,16 @@ pub fn properties(data: &[u8]) {
         }
     }
     let _ = black_box(log::voter_ids(text));
+}
+
+/// A server log: what is recognized is in the line that it names.
+pub fn server_log(data: &[u8]) {
+    for message in kraftlens::audit::recognize(data).expect("memory can be read") {
+        let line = data.split(|byte| *byte == b'\n').nth(message.line as usize - 1).expect("the line exists");
+        let start: String = message.text.chars().take_while(char::is_ascii).collect();
+        assert!(String::from_utf8_lossy(line).contains(&start), "{message:?}");
+        assert!(!message.codes.is_empty() && (1..=message.line).contains(&message.count), "{message:?}");
+    }
 }
 
 /// Files in a folder: a choice, then name and content by turns, with separators between them.

@@ -28,7 +28,7 @@ pub(super) fn retire_controller(context: &Context<'_>, object: &Id) -> Option<(S
     Some(if can_unregister_controllers(context) {
         (format!("unregister controller {id}"), AdminCommand::UnregisterController(id))
     } else {
-        (format!("decommission controller {id} with a patched Kafka"), AdminCommand::DecommissionController(id))
+        (format!("decommission controller {id}"), AdminCommand::DecommissionController(id))
     })
 }
 

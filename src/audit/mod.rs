@@ -19,6 +19,7 @@ mod partitions;
 mod past;
 mod reported;
 mod rules;
+mod server_log;
 
 pub use crate::image::Standing;
 pub use acls::{Acl, Acls};
@@ -32,6 +33,7 @@ pub use partitions::{Case, Lacks, Placement, Placements, Shortage};
 pub use past::{Befallen, PastOfPartitions};
 pub use reported::{Deviation, Drift, Reported, Said, Shadowed};
 pub use rules::RULES;
+pub use server_log::{KnownMessage, recognize};
 
 use crate::activity::Shutdown;
 use crate::ids::{NodeId, Timestamp, Uuid};
@@ -207,6 +209,11 @@ pub fn is_of_copy(problem: &Problem) -> bool {
     let is_own = |(rule, _): &(&Rule, bool)| rule.code() == problem.code;
     !matches!(problem.code, Code::Rule(_))
         || problem.code != Code::REMOVED_CONTROLLER && rules::OF_LOG_DIRS.iter().any(is_own)
+}
+
+/// Every code: those of the rules, then those of the files.
+pub fn codes() -> impl Iterator<Item = Code> {
+    RULES.iter().map(|rule| rule.code()).chain(Code::ALL.iter().copied())
 }
 
 /// Returns the rule for a code, or `None` for a read problem.

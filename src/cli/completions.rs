@@ -6,7 +6,7 @@ use super::nodes::Here;
 use super::outcome::{Answer, Outcome};
 use super::shell::complete::{self, Candidates};
 use super::shell::words::{NODES, operands};
-use crate::audit::RULES;
+use crate::audit::codes;
 use crate::problem::Code;
 use crate::tree::Tree;
 use clap::{Args, ValueEnum};
@@ -105,7 +105,7 @@ fn candidates(before: &[String], last: &str, common: &Common) -> Candidates {
             Err(_) => Candidates::default(),
         },
         None if name == "explain" => {
-            let codes = RULES.iter().map(|rule| rule.code.id).chain(Code::ALL.iter().map(|code| code.as_str()));
+            let codes = codes().map(Code::as_str);
             complete::commands(codes, last, 0)
         }
         _ => complete::arguments(&program, before, last, 0),

@@ -1,27 +1,34 @@
-//! `explain`: what a problem means.
+//! `explain`: what a problem code or an error message of Kafka means.
 
 use super::console::{Console, Tone};
 use super::json;
 use super::outcome::{Answer, Failure, Outcome, usage};
-use crate::audit::{RULES, Rule};
+use crate::audit::{KnownMessage, Rule, codes, recognize, rule};
 use crate::page::{Page, Row};
-use crate::problem::{Code, Severity};
-use crate::text::distance;
+use crate::problem::{Code, Command, Severity};
+use crate::source::STDIN;
+use crate::text::{Thousands, distance, shell_word};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 use std::borrow::Cow;
+use std::path::Path;
 
-/// Explain a problem: what it means and what to do
+/// Explain a problem code, or an error message of Kafka
 ///
-/// `audit` and `verify` print a code next to each problem. Without CODE, all codes are listed.
+/// `audit` and `verify` print a code next to each problem. Without an argument, all codes are listed.
+///
+/// Given one of Kafka's error messages, or - for a server log on standard input, it names the problems that cause
+/// such messages, and the command that confirms them on the files. The status is 2 if no message is known.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  kraftlens explain
-  kraftlens explain offline-partition")]
+  kraftlens explain offline-partition
+  kraftlens explain \"Inconsistent snapshot state: there must be a snapshot\"
+  kraftlens explain - < server.log")]
 pub(crate) struct ExplainArgs {
-    /// The code of a problem
-    code: Option<String>,
+    /// A problem code, a message of Kafka, or - to read a server log from stdin
+    #[arg(value_name = "CODE|TEXT")]
+    subject: Vec<String>,
 
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t = ExplainFormat::Text)]
@@ -50,29 +57,22 @@ struct Explained {
 }
 
 impl Explained {
-    fn of_rule(rule: &'static Rule) -> Self {
-        Self {
-            id: rule.code.id,
-            severity: rule.code.severity,
-            title: rule.title,
-            meaning: rule.meaning,
-            behaviour: None,
-            advice: rule.advice.into(),
-            kafka: Some(rule.kafka),
+    fn new(code: Code) -> Option<Self> {
+        let (id, severity) = (code.as_str(), code.severity());
+        if let Some(Rule { title, meaning, advice, kafka, .. }) = rule(code) {
+            return Some(Self {
+                id,
+                severity,
+                title,
+                meaning,
+                behaviour: None,
+                advice: (*advice).into(),
+                kafka: Some(kafka),
+            });
         }
-    }
-
-    fn of_reading(code: Code) -> Option<Self> {
-        let help = code.help()?;
-        Some(Self {
-            id: code.as_str(),
-            severity: code.severity(),
-            title: code.meaning().trim_end_matches('.'),
-            meaning: help.means,
-            behaviour: Some(help.kafka),
-            advice: help.all_advice().into(),
-            kafka: None,
-        })
+        let (help, title) = (code.help()?, code.meaning().trim_end_matches('.'));
+        let advice = help.all_advice().into();
+        Some(Self { id, severity, title, meaning: help.means, behaviour: Some(help.kafka), advice, kafka: None })
     }
 
     fn page(&self) -> Page {
@@ -91,12 +91,34 @@ impl Explained {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Document {
+    /// The messages of Kafka that were recognized: those with the fewest possible causes first, then the latest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    messages: Option<Vec<Message>>,
     rules: Vec<Explained>,
     reading: Vec<Explained>,
 }
 
+/// A message of Kafka.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Message {
+    /// Its last occurrence, shortened.
+    text: String,
+    /// The line of that, from 1.
+    line: u64,
+    count: u64,
+    /// The problems that can cause it.
+    codes: Vec<Code>,
+}
+
 impl Document {
-    fn page(&self) -> Page {
+    fn new(wanted: impl Fn(&Code) -> bool) -> Self {
+        let (rules, reading): (Vec<Code>, Vec<Code>) = codes().filter(wanted).partition(|code| rule(*code).is_some());
+        let explain = |codes: Vec<Code>| codes.into_iter().filter_map(Explained::new).collect();
+        Self { messages: None, rules: explain(rules), reading: explain(reading) }
+    }
+
+    fn list(&self) -> Page {
         let mut page = Page::default();
         for (heading, all) in [("Problems of the cluster", &self.rules), ("Problems of the files", &self.reading)] {
             page.gap();
@@ -108,27 +130,93 @@ impl Document {
     }
 }
 
+/// Each message with its causes. It gives no advice, because what is safe depends on the files.
+fn causes_page(messages: &[Message], is_log: bool) -> Page {
+    let (mut page, mut explained) = (Page::default(), Vec::new());
+    for message in messages {
+        // A fault is often logged in several ways.
+        if message.codes.iter().all(|code| explained.contains(code)) {
+            continue;
+        }
+        explained.extend(&message.codes);
+        let causes: Vec<Explained> = message.codes.iter().copied().filter_map(Explained::new).collect();
+        let mut rows = Vec::new();
+        if is_log {
+            let times =
+                if message.count > 1 { format!(" ({} times)", Thousands(message.count)) } else { String::new() };
+            rows.push(Row::new(format!("line {}", message.line), format!("{}{times}", message.text)));
+        }
+        page.gap();
+        if let [cause] = causes.as_slice() {
+            page.line(format!("Likely cause ({}): {}.", cause.id, cause.title), Tone::Heading);
+            rows.push(Row::new("means", cause.meaning));
+            rows.extend(cause.behaviour.map(|behaviour| Row::new("Kafka", behaviour)));
+        } else {
+            page.line(format!("This message has {} possible causes.", causes.len()), Tone::Heading);
+            rows.extend(causes.iter().map(|cause| Row::new(cause.id, cause.title)));
+        }
+        let ids: Vec<&str> = causes.iter().map(|cause| cause.id).collect();
+        let mut confirm = Command::local(["kraftlens", "audit", "DIR", "--rule", &ids.join(",")]);
+        if message.codes.contains(&Code::SERVER_PROPERTIES) {
+            confirm.argv.extend(["--server-properties", "FILE"].map(str::to_owned));
+        }
+        rows.push(Row::command("to confirm", confirm));
+        page.rows(rows);
+    }
+    page.gap();
+    let advice = "DIR is the node's log directory; add those of the other controllers if you can. The audit says what \
+                  is safe to do. Until then, delete and format nothing.";
+    page.line(advice, Tone::Quiet);
+    page
+}
+
 pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> Answer {
-    let wanted = |id: &str| args.code.as_deref().is_none_or(|code| code == id);
-    let rules = RULES.iter().map(|rule| Explained::of_rule(rule)).filter(|one| wanted(one.id));
-    let reading = Code::ALL.iter().filter_map(|code| Explained::of_reading(*code)).filter(|one| wanted(one.id));
-    let document = Document { rules: rules.collect(), reading: reading.collect() };
-    if let Some(code) = &args.code {
-        check(code)?;
+    // Pasted text may be folded, or not quoted.
+    let subject = args.subject.iter().flat_map(|word| word.split_whitespace()).collect::<Vec<_>>().join(" ");
+    let is_code =
+        subject != STDIN && subject.bytes().all(|byte| byte.is_ascii_lowercase() || b"-0123456789".contains(&byte));
+    let (document, page) = if args.subject.is_empty() {
+        let document = Document::new(|_| true);
+        let page = document.list();
+        (document, page)
+    } else if is_code {
+        check(&subject)?;
+        let document = Document::new(|code| code.as_str() == subject);
+        let page = document.rules.iter().chain(&document.reading).map(Explained::page).next().unwrap_or_default();
+        (document, page)
+    } else {
+        let messages = find_messages(&subject)?;
+        let page = causes_page(&messages, subject == STDIN);
+        let document = Document::new(|code| messages.iter().any(|message| message.codes.contains(code)));
+        (Document { messages: Some(messages), ..document }, page)
+    };
+    match args.format {
+        ExplainFormat::Json => json::print(&document, console)?,
+        ExplainFormat::Text => console.show(&page)?,
     }
-    if args.format == ExplainFormat::Json {
-        json::print(&document, console)?;
-        return Ok(Outcome::default());
-    }
-    let only = args.code.as_ref().and_then(|_| document.rules.first().or(document.reading.first()));
-    console.show(&only.map_or_else(|| document.page(), Explained::page))?;
     Ok(Outcome::default())
+}
+
+/// The known messages in a text or on standard input. Fails if there is none.
+fn find_messages(subject: &str) -> Result<Vec<Message>, Failure> {
+    let found = if subject == STDIN { recognize(std::io::stdin().lock()) } else { recognize(subject.as_bytes()) };
+    let found = found.map_err(|error| usage(format!("standard input cannot be read: {error}")))?;
+    if found.is_empty() {
+        return Err(usage(match subject {
+            STDIN => "the cause is not known: no line is an error that kraftlens knows. `kraftlens audit DIR` checks the files".to_owned(),
+            _ if Path::new(subject).is_file() => format!("give a server log on standard input: kraftlens explain - < {}", shell_word(subject)),
+            _ => "this message is not known. Try the whole log (`kraftlens explain - < server.log`), or check the files with `kraftlens audit DIR`".to_owned(),
+        }));
+    }
+    Ok(found
+        .into_iter()
+        .map(|KnownMessage { codes, count, line, text }| Message { text, line, count, codes })
+        .collect())
 }
 
 /// Rejects an unknown problem code.
 pub(crate) fn check(code: &str) -> Result<(), Failure> {
-    let rules = RULES.iter().map(|rule| rule.code.id);
-    let all: Vec<&str> = rules.chain(Code::ALL.iter().map(|code| code.as_str())).collect();
+    let all: Vec<&str> = codes().map(Code::as_str).collect();
     if all.contains(&code) {
         return Ok(());
     }

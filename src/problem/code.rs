@@ -1,4 +1,4 @@
-//! Problem codes, each with its severity and meaning.
+//! Problem codes, each with its severity, its meaning, and the messages that Kafka logs because of it.
 
 use super::Severity;
 use serde::Serialize;
@@ -14,7 +14,7 @@ pub struct RuleCode {
 }
 
 macro_rules! codes {
-    ($($(#[doc = $doc:literal])+ $name:ident = $text:literal, $severity:ident;)*) => {
+    ($($(#[doc = $doc:literal])+ $name:ident = $text:literal, $severity:ident $(, [$($message:literal),+ $(,)?])?;)*) => {
         /// The stable code of a kind of problem. The text form is part of the JSON interface.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[non_exhaustive]
@@ -38,6 +38,11 @@ macro_rules! codes {
                 match self { $(Self::$name => Severity::$severity,)* Self::Rule(rule) => rule.severity }
             }
 
+            /// What Kafka logs because of it, where `*` stands for any text. Empty for audit rules, which have their own.
+            pub fn messages(self) -> &'static [&'static str] {
+                match self { $(Self::$name => &[$($($message),+)?],)* Self::Rule(_) => &[] }
+            }
+
             /// A one-sentence description. Empty for audit rules, which provide their own.
             pub fn meaning(self) -> &'static str {
                 match self { $(Self::$name => concat!($($doc),+).trim_ascii(),)* Self::Rule(_) => "" }
@@ -49,43 +54,65 @@ macro_rules! codes {
 codes! {
     // log: bytes of batches and files
     /// The CRC-32C stored in a batch does not match its bytes.
-    CrcMismatch = "crc-mismatch", Error;
+    CrcMismatch = "crc-mismatch", Error, [
+        "Record is corrupt (stored crc",
+        "Found invalid messages in log segment *__cluster_metadata",
+    ];
     /// Fewer bytes remain than the last batch declares.
-    CutBatch = "cut-batch", Warning;
+    CutBatch = "cut-batch", Warning, ["invalid bytes at the end of segment *__cluster_metadata"];
     /// Zero bytes up to the end of the file.
-    ZeroTail = "zero-tail", Warning;
+    ZeroTail = "zero-tail", Warning, ["Found record size * smaller than minimum record overhead"];
     /// Bytes that are not the start of a batch.
-    NotABatch = "not-a-batch", Error;
+    NotABatch = "not-a-batch", Error, [
+        "Found record size * smaller than minimum record overhead",
+        "Record batch is corrupt (the size",
+    ];
     /// A magic other than 2.
-    UnsupportedMagic = "unsupported-magic", Error;
+    UnsupportedMagic = "unsupported-magic", Error, [
+        "Invalid magic found in record",
+        "DefaultRecordBatch expected by record type was",
+    ];
     /// A batch whose records cannot be decompressed.
     BadCompression = "bad-compression", Error;
     /// A batch whose records expand beyond the limit.
     BatchTooLarge = "batch-too-large", Error;
     /// A record whose frame (lengths, deltas, headers) does not fit its batch.
-    BadRecordFrame = "bad-record-frame", Error;
+    BadRecordFrame = "bad-record-frame", Error, [
+        "is larger than the entire size of the batch",
+        "Invalid non-positive frame size",
+    ];
     /// Fewer or more records in a batch than its header counts.
-    RecordCountMismatch = "record-count-mismatch", Error;
+    RecordCountMismatch = "record-count-mismatch", Error, ["Batch must contain at least one record"];
     /// A record with a key, headers or a timestamp delta, which Kafka's Raft reader refuses.
-    UnexpectedRecordForm = "unexpected-record-form", Warning;
+    UnexpectedRecordForm = "unexpected-record-form", Warning, [
+        "Got key in the record when no key was expected",
+        "but this is invalid because it is not 0 as expected",
+    ];
     /// Offsets that are missing between two batches.
     OffsetGap = "offset-gap", Error;
     /// A batch that begins before the previous one ended.
     OffsetOverlap = "offset-overlap", Error;
     /// A batch whose base offset does not fit between its neighbors.
-    MisnumberedBatch = "misnumbered-batch", Error;
+    MisnumberedBatch = "misnumbered-batch", Error, ["Split operation is only permitted for segments with overflow"];
     /// A leader epoch lower than that of an earlier batch.
     EpochFalls = "epoch-falls", Error;
     /// A segment whose first offset does not match its name.
     NameMismatch = "name-mismatch", Error;
     /// A snapshot without its footer.
-    NoFooter = "no-footer", Error;
+    NoFooter = "no-footer", Error, [
+        "Record is corrupt (stored crc",
+        "Unknown metadata version for Feature",
+        "but that broker was not registered",
+        "Unable to delete topic*no such topic found",
+        "TopicImage.partitions()\" because \"this.image\" is null",
+        "No FeatureLevelRecord for metadata.version was found in the bootstrap metadata",
+    ];
     /// A snapshot that does not begin with its header.
-    NoHeader = "no-header", Error;
+    NoHeader = "no-header", Error, ["First control record is not a snapshot header"];
     /// A segment was opened by itself, and does not begin at 0.
     HistoryMissing = "history-missing", Warning;
     /// The log starts above 0 and no snapshot covers its start.
-    StateBeforeUnknown = "state-before-unknown", Error;
+    StateBeforeUnknown = "state-before-unknown", Error, ["Inconsistent snapshot state"];
     /// No batch in any file: a log that was never written, or one that was lost.
     EmptyLog = "empty-log", Info;
     /// A snapshot with a header and a footer, but no data.
@@ -93,7 +120,7 @@ codes! {
     /// A snapshot whose epochs, offsets or times do not match its name or the log.
     SnapshotMismatch = "snapshot-mismatch", Error;
     /// A snapshot that ends inside a batch of the log.
-    SnapshotInsideBatch = "snapshot-inside-batch", Info;
+    SnapshotInsideBatch = "snapshot-inside-batch", Info, ["Unable to delete topic*no such topic found"];
     /// A snapshot that does not match the log replayed up to its end.
     SnapshotDiffers = "snapshot-differs", Error;
     /// Other files in the directory show that the end of the log is missing.
@@ -101,33 +128,52 @@ codes! {
     /// A snapshot that is ahead of the log.
     SnapshotAhead = "snapshot-ahead", Info;
     /// A segment or snapshot of the directory that the operating system refuses to open.
-    UnreadableFile = "unreadable-file", Error;
+    UnreadableFile = "unreadable-file", Error, [
+        "Could not read file *__cluster_metadata",
+        "Encountered I/O error in metadata log directory",
+    ];
     /// A file that you have no permission to read, although Kafka may have.
     NotPermitted = "not-permitted", Warning;
     /// An epoch that does not begin with a leader change record, or has two of them.
     LeaderChangeMismatch = "leader-change-mismatch", Warning;
     /// A file such as quorum-state that contradicts the log.
-    SideFileMismatch = "side-file-mismatch", Warning;
+    SideFileMismatch = "side-file-mismatch", Warning, [
+        "Epoch from quorum store file * is smaller than last written epoch",
+    ];
     /// An archive, or a member of it, that is truncated or damaged, or has a member twice.
     BadArchive = "bad-archive", Error;
     /// A file in a metadata directory whose name has no offset, or the wrong one.
     MisnamedFile = "misnamed-file", Error;
     /// A file such as quorum-state or meta.properties that cannot be parsed.
-    BadSideFile = "bad-side-file", Error;
+    BadSideFile = "bad-side-file", Error, [
+        "Error while reading the Quorum status from the file",
+        "QuorumStateData: unable to locate field",
+        "Error while reading *__cluster_metadata-0/leader-epoch-checkpoint",
+        "Error while reading partition metadata file *__cluster_metadata",
+        "CharSequence.length()\" because \"this.text\" is null",
+        "ID not found in ",
+        ".id was not specified in",
+        "No readable meta.properties files found",
+        "Batch must contain at least one record",
+        "No FeatureLevelRecord for metadata.version was found in the bootstrap metadata",
+    ];
 
     // record: meaning of record values
     /// A value whose frame is not version 1.
-    BadFrame = "bad-frame", Error;
+    BadFrame = "bad-frame", Error, ["Could not deserialize metadata record due to unknown frame version"];
     /// A frame of the 2.8 preview.
-    PreviewFrame = "preview-frame", Error;
+    PreviewFrame = "preview-frame", Error, ["Could not deserialize metadata record with frame version 0"];
     /// A record type that no known release has.
-    UnknownRecordType = "unknown-record-type", Warning;
+    UnknownRecordType = "unknown-record-type", Warning, ["Unknown metadata id"];
     /// A version above the highest known of a known record type.
-    UnknownRecordVersion = "unknown-record-version", Warning;
+    UnknownRecordVersion = "unknown-record-version", Warning, [
+        "Failed to deserialize record with type",
+        "Can't read version * of ",
+    ];
     /// A record body that does not decode.
-    BadRecord = "bad-record", Error;
+    BadRecord = "bad-record", Error, ["Failed to deserialize record with type"];
     /// Bytes left over after a record body.
-    LeftoverBytes = "leftover-bytes", Warning;
+    LeftoverBytes = "leftover-bytes", Warning, ["byte(s) of garbage after"];
     /// A tagged field that the schema does not know.
     UnknownTag = "unknown-tag", Warning;
     /// A string that is not UTF-8.
@@ -139,27 +185,51 @@ codes! {
 
     // image: records that cannot apply
     /// A record for a topic that does not exist.
-    UnknownTopic = "unknown-topic", Error;
+    UnknownTopic = "unknown-topic", Error, [
+        "Unable to delete topic*no such topic found",
+        "Can't find topic with ID * to remove",
+        "Tried to create partition * no topic with that ID was found",
+        "TopicImage.partitions()\" because \"this.image\" is null",
+    ];
     /// A change of a partition that does not exist.
-    UnknownPartition = "unknown-partition", Error;
+    UnknownPartition = "unknown-partition", Error, [
+        "Unable to find partition *:",
+        "Tried to create partition * no partition with that id was found",
+    ];
     /// A record for a broker that is not registered.
-    UnknownBroker = "unknown-broker", Error;
+    UnknownBroker = "unknown-broker", Error, [
+        "but that broker was not registered",
+        "no broker registration found for that id",
+    ];
     /// A record for a controller that is not registered.
-    UnknownController = "unknown-controller", Error;
+    UnknownController = "unknown-controller", Error, ["no controller registration found for that id"];
     /// A removal of an ACL that does not exist.
-    UnknownAcl = "unknown-acl", Error;
+    UnknownAcl = "unknown-acl", Error, ["Failed to find existing ACL with ID", "no acl with that ID found"];
     /// A broker record whose epoch is not the registered one.
-    BrokerEpochMismatch = "broker-epoch-mismatch", Error;
+    BrokerEpochMismatch = "broker-epoch-mismatch", Error, [
+        "did not match the current broker epoch",
+        "no broker registration with that epoch found",
+    ];
     /// Two topics with the same name.
-    DuplicateTopicName = "duplicate-topic-name", Error;
+    DuplicateTopicName = "duplicate-topic-name", Error, ["Found duplicate TopicRecord*with a different ID"];
     /// A topic is created with the id of an existing one.
-    DuplicateTopicId = "duplicate-topic-id", Error;
+    DuplicateTopicId = "duplicate-topic-id", Error, ["Found duplicate TopicRecord for * with topic ID"];
     /// A field with a value that Kafka refuses.
-    InvalidValue = "invalid-value", Error;
+    InvalidValue = "invalid-value", Error, [
+        "Unable to replay *: unknown value for",
+        "Next Producer ID from replayed record",
+    ];
     /// A partition with different numbers of replicas and directories.
-    DirectoryCountMismatch = "directory-count-mismatch", Error;
+    DirectoryCountMismatch = "directory-count-mismatch", Error, [
+        "The lengths for replicas and directories do not match",
+    ];
     /// A transaction record where it is not allowed.
-    BadTransaction = "bad-transaction", Error;
+    BadTransaction = "bad-transaction", Error, [
+        "BeginTransactionRecord while already in a transaction",
+        "without having seen a BeginTransactionRecord",
+        "Can't replay a*TransactionRecord at",
+        "TransactionRecord cannot appear within a snapshot",
+    ];
     /// Records after an abort in the same batch: Kafka's image loader applies the aborted ones.
     AbortedTransactionReturns = "aborted-transaction-returns", Warning;
     /// A transaction that is still open at the end.
@@ -169,23 +239,34 @@ codes! {
     /// A decommissioned controller that is a live voter.
     MarkedVoter = "decommissioned-voter", Error;
     /// No record of a metadata.version.
-    NoMetadataVersion = "no-metadata-version", Warning;
+    NoMetadataVersion = "no-metadata-version", Warning, ["Unknown metadata version for Feature"];
     /// A record of a version that the finalized metadata.version does not write yet.
     VersionAheadOfLevel = "version-ahead-of-level", Warning;
     /// A feature level that some or all releases do not support: their controllers stop at it.
-    UnsupportedLevel = "unsupported-level", Warning;
+    UnsupportedLevel = "unsupported-level", Warning, [
+        "Unsupported metadata version - if you are currently upgrading",
+        "No MetadataVersion with feature level",
+        "Tried to apply FeatureLevelRecord * this controller only supports",
+    ];
     /// A state with objects that its own metadata.version has no records for: no controller starts with it.
-    UnwritableState = "unwritable-state", Error;
+    UnwritableState = "unwritable-state", Error, [
+        "Metadata has been lost because the following could not be represented",
+    ];
     /// A record in a version that no release reads yet: their controllers stop at it.
-    DraftVersion = "draft-version", Info;
+    DraftVersion = "draft-version", Info, ["Failed to deserialize record with type", "Can't read version * of "];
     /// A log directory id that two brokers have registered: a controller stops at the second.
     SharedDirectory = "shared-directory", Error;
 
     // disks: log directories against the metadata
     /// Log directories whose identities conflict, so that the broker refuses to start.
-    IdentityMismatch = "identity-mismatch", Error;
+    IdentityMismatch = "identity-mismatch", Error, [
+        "Invalid cluster.id in",
+        "Stored node id * doesn't match previous node id",
+        "Duplicate directory ID * It was the ID of",
+        "Invalid reserved directory ID",
+    ];
     /// A log directory without `meta.properties`.
-    NoIdentity = "no-identity", Error;
+    NoIdentity = "no-identity", Error, ["No readable meta.properties files found", "No `meta.properties` found in"];
     /// A log directory without a directory.id.
     NoDirectoryId = "no-directory-id", Info;
     /// A log directory of a node that the metadata does not know.
@@ -199,17 +280,20 @@ codes! {
     /// Log directories whose topics are all unknown to the metadata.
     ForeignMetadata = "foreign-metadata", Error;
     /// A directory in a log directory that does not belong to a partition.
-    UnexpectedDirectory = "unexpected-directory", Error;
+    UnexpectedDirectory = "unexpected-directory", Error, ["is not in the form of topic-partition"];
     /// Several directories of one partition.
-    DuplicateDirectory = "duplicate-directory", Error;
+    DuplicateDirectory = "duplicate-directory", Error, [
+        "Duplicate log directories for * are found in both",
+        "Duplicate log directories found",
+    ];
     /// The directory of a partition of a topic that was deleted and created again.
     RecreatedTopic = "recreated-topic", Warning;
     /// The directory of a partition that the metadata does not have.
-    OrphanDirectory = "orphan-directory", Warning;
+    OrphanDirectory = "orphan-directory", Warning, ["does not exist in the metadata image", "treat it as a stray log"];
     /// The directory of a partition that has its replicas on other brokers.
-    NotAReplica = "not-a-replica", Warning;
+    NotAReplica = "not-a-replica", Warning, ["Found stray log * does not contain the local brokerId"];
     /// The directory of a partition without its topic id.
-    NoTopicId = "no-topic-id", Warning;
+    NoTopicId = "no-topic-id", Warning, ["treat it as a stray log"];
     /// The directory of a partition with the name of one topic and the id of another.
     MisnamedDirectory = "misnamed-directory", Warning;
     /// A replica in a different directory than the metadata says.
@@ -223,7 +307,7 @@ codes! {
 
     // compare: several copies
     /// A problem between the copies of one cluster.
-    Compare = "compare", Error;
+    Compare = "compare", Error, ["Found unexpected metadata location in data directory"];
 }
 
 impl Code {

@@ -110,7 +110,7 @@ const RIGHT: &[(&str, &[(Severity, &str)])] = &[
     ("BR-07-state-of-an-old-cluster/node", &[]),
     ("BR-08-log-starts-above-zero/a", &[(Error, "state-before-unknown")]),
     ("BR-19-level-raised-then-downgraded/a-as-reported", &[]),
-    ("BR-19-level-raised-then-downgraded/b-newer-record", &[(Error, "version-ahead-of-level")]),
+    ("BR-19-level-raised-then-downgraded/b-newer-record", &[(Error, "elr-without-feature")]),
     ("BR-14-snapshot-inside-a-batch", &[(Error, "snapshot-inside-batch")]),
     ("BR-43-effective-broker-config", &[]),
     ("BR-25-controllers-that-block-an-upgrade", &[(Warning, "gone-controller")]),
@@ -198,10 +198,11 @@ fn a_partition_without_a_leader_gets_the_step_that_helps_it() {
     let named: Vec<_> = stuck.evidence.as_ref().unwrap().objects.iter().map(|object| &*object.object).collect();
     assert_eq!(named, ["orders-1", "orders-2"]);
     let command = |partition: i32| format!("--election-type unclean --topic orders --partition {partition}");
-    let steps: Vec<_> = stuck.fixes.iter().map(|step| &*step.action).collect();
+    let steps: Vec<_> =
+        stuck.fixes.iter().map(|fix| format!("{}: {}", fix.action, fix.command.as_ref().unwrap())).collect();
     assert_eq!(steps.len(), 2, "{steps:?}");
     // What loses nothing comes first.
-    for (step, partition, leader) in [(steps[0], 2, '5'), (steps[1], 1, '3')] {
+    for (step, partition, leader) in [(&steps[0], 2, '5'), (&steps[1], 1, '3')] {
         assert!(step.ends_with(&command(partition)) && step.contains(&format!("broker {leader}")), "{step}");
     }
 }

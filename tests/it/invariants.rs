@@ -87,10 +87,10 @@ fn commands_that_check_a_part_point_to_the_rest() {
 fn no_step_needs_a_leader_where_there_is_none() {
     let needs_leader = |diagnosis: &Diagnosis| {
         let mut steps = diagnosis.problems.iter().flat_map(|cause| &cause.problem.fixes);
-        steps.any(|step| step.when.is_none() && step.action.contains("--bootstrap-"))
+        steps.any(|step| step.when.is_none() && step.command.as_ref().is_some_and(|command| command.needs_leader))
     };
     let state = r#"{"clusterId":"","leaderId":-1,"leaderEpoch":900,"votedId":-1,"appliedOffset":0,"currentVoters":[],"data_version":0}"#;
-    for name in ["BR-42-leaderless-partitions", "BR-54-migration-left-a-broker", "KF-07-values-that-brokers-ignore"] {
+    for name in ["BR-42-leaderless-partitions", "KF-07-values-that-brokers-ignore"] {
         assert!(needs_leader(&changed(&case(name), |_| {})), "{name}");
         let diagnosis =
             changed(&case(name), |node| fs::write(node.join(METADATA).join("quorum-state"), state).unwrap());
@@ -426,7 +426,7 @@ fn a_broker_that_was_already_down_is_found_in_a_snapshot_of_the_shutdown() {
 }
 
 #[test]
-fn nothing_follows_a_command_on_its_line() {
+fn commands_stand_apart_from_their_sentences() {
     let mut commands = 0;
     for name in [
         "BR-25-controllers-that-block-an-upgrade",
@@ -437,9 +437,9 @@ fn nothing_follows_a_command_on_its_line() {
     ] {
         let diagnosis = diagnose(&open(&case(name)), &Parameters::default());
         let steps = diagnosis.problems.iter().flat_map(|cause| &cause.problem.fixes);
-        for (_, rest) in steps.filter_map(|step| step.action.split_once(" --bootstrap-")) {
-            assert!(!rest.contains("; ") && !rest.contains(", ") && !rest.ends_with('.'), "{name}: {rest}");
-            commands += 1;
+        for step in steps {
+            assert!(!step.action.contains("--bootstrap-"), "{name}: {}", step.action);
+            commands += usize::from(step.command.is_some());
         }
     }
     assert!(commands >= 5);

@@ -86,14 +86,15 @@ fn steps(context: &Context<'_>, ids: &[i32], offline: Option<(&Topic, i32)>, hit
         [_] => ("broker", "its disk"),
         _ => ("brokers", "their disks"),
     };
-    for (broker, placed) in ids.iter().filter_map(|id| Some((id, context.placements.get(id)?))) {
-        if let Some((topic, id)) = placed.first_overtaken {
-            let which = match placed.overtaken {
-                1 => format!("{}-{id}", topic.name()),
-                many => format!("the {} recovering partitions", Thousands(many)),
-            };
-            hits.fix(Fix::new(format!("first back up {which} on broker {broker}: it truncates to the new leader")));
-        }
+    let overtaken = ids.iter().filter_map(|id| Some((*id, context.placements.get(id)?)));
+    let (behind, placed): (Vec<i32>, Vec<&Placement<'_>>) =
+        overtaken.filter(|(_, placed)| placed.overtaken > 0).unzip();
+    if let Some((topic, id)) = placed.first().and_then(|placed| placed.first_overtaken) {
+        let is_same = |(other, number): (&Topic, i32)| (other.id(), number) == (topic.id(), id);
+        let is_one = placed.iter().all(|placed| placed.overtaken == 1 && placed.first_overtaken.is_some_and(is_same));
+        let which = if is_one { format!("{}-{id}", topic.name()) } else { "the recovering partitions".to_owned() };
+        let brokers = if behind.len() == 1 { "broker" } else { "brokers" };
+        hits.fix(Fix::new(format!("first back up {which} on {brokers} {}", listed(&behind))));
     }
     let start = Fix::new(format!("start {brokers} {} with {disks}; nothing needs to be reassigned", listed(ids)));
     hits.fix(start.starting(ids.iter().map(|id| NodeId(*id))));

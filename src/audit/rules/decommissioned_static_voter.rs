@@ -16,7 +16,7 @@ pub(super) const RULE: Rule = Rule {
     advice: "Take the id out of controller.quorum.voters on every node, and restart the controllers one by \
              one.",
     kafka: "FeatureControlManager, QuorumFeatures, controller.quorum.voters",
-    messages: &[],
+    messages: &["has not registered, and may not support this feature"],
     check: Check::State(check),
 };
 

@@ -19,7 +19,12 @@ pub(super) const RULE: Rule = Rule {
              SCRAM when none of them leads, because the users are in the metadata log: use SASL/PLAIN or TLS client \
              certificates on the controller listener. Do not format, and do not delete quorum-state.",
     kafka: "QuorumState, CandidateState, KIP-900",
-    messages: &[],
+    messages: &[
+        "Starting voters are VoterSet(voters={})",
+        "AuthorizerNotReadyException",
+        "we still don't know the high water mark",
+        "unable to register with the controller quorum",
+    ],
     check: Check::State(check),
 };
 

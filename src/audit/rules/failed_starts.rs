@@ -16,7 +16,7 @@ pub(super) const RULE: Rule = Rule {
               up after initial.broker.registration.timeout.ms (a minute), and stops the process.",
     advice: "Read the first error in the node's server log. Another restart will not help.",
     kafka: "BrokerLifecycleManager, KafkaRaftClient.initialize",
-    messages: &[],
+    messages: &["unable to register with the controller quorum"],
     check: Check::State(check),
 };
 

@@ -11,11 +11,12 @@ pub(super) const RULE: Rule = Rule {
     says: Summary::Named("node", ["keeps re-registering", "keep re-registering"]),
     meaning: "Each process registers under a new incarnation id, which invalidates the epoch of the previous one. If processes \
               alternate, several of them share one node.id. Reported after five restarts at most ten minutes \
-              apart, or when an earlier process comes back.",
+              apart, or when an earlier process comes back. After a quick restart, DUPLICATE_BROKER_REGISTRATION is \
+              normal until the old session expires.",
     advice: "Check the node's server log to see why it stops. If it registers from several hosts, stop all but one, \
              and give the others their own node.id.",
     kafka: "ClusterControlManager.registerBroker, BrokerHeartbeatManager",
-    messages: &[],
+    messages: &["DUPLICATE_BROKER_REGISTRATION", "Another broker is registered with that broker id"],
     check: Check::State(check),
 };
 

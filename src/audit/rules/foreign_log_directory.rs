@@ -13,7 +13,7 @@ pub(super) const RULE: Rule = Rule {
               directory.id, the controllers refuse the registration, and the broker does not come up.",
     advice: "Put the disk back into the machine of the broker that registered it, or correct node.id.",
     kafka: "ClusterControlManager.registerBroker, KIP-858",
-    messages: &[],
+    messages: &["is already registered with directory"],
     check: Check::State(check),
 };
 

@@ -14,7 +14,7 @@ pub(super) const RULE: Rule = Rule {
     advice: "If the broker will not come back, move its replicas elsewhere with kafka-reassign-partitions.sh, then \
              unregister it.",
     kafka: "ClusterControlManager, UnregisterBrokerRecord",
-    messages: &[],
+    messages: &["Invalid update version * Broker * only supports versions"],
     check: Check::State(check),
 };
 

@@ -15,7 +15,7 @@ pub(super) const RULE: Rule = Rule {
     advice: "If it will not come back, unregister it, which needs metadata.version 4.4-IV2. Below that level, stock \
              Kafka needs the node to start once on the newer release. Patched Kafka can decommission it.",
     kafka: "QuorumFeatures, ClusterControlManager, KAFKA-20395",
-    messages: &[],
+    messages: &["Invalid update version * Controller * only supports versions"],
     check: Check::State(check),
 };
 
@@ -58,7 +58,8 @@ fn steps(context: &Context<'_>, gone: &[i32], hits: &mut Violations<'_>) {
     if can_unregister_controllers(context) {
         return hits.fix_each(GONE, |id| retire_controller(context, id));
     }
-    let start = format!("start a controller with id {} on the new release once: it registers again", listed(gone));
+    let each = if gone.len() == 1 { "id" } else { "each of the ids" };
+    let start = format!("start a controller with {each} {} on the new release once: it registers again", listed(gone));
     hits.fix(Fix::new(start).when("stock Kafka"));
     hits.fix_each("patched Kafka", |id| retire_controller(context, id));
 }

@@ -15,7 +15,7 @@ pub(super) const RULE: Rule = Rule {
               Checked against Kafka 4.4.",
     advice: "Set a valid value, or delete the config. Static settings belong in server.properties.",
     kafka: "DynamicBrokerConfig, AbstractKafkaConfig",
-    messages: &[],
+    messages: &["config contains invalid values*these configs will be ignored"],
     check: Check::State(check),
 };
 

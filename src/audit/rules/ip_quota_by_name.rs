@@ -16,7 +16,7 @@ pub(super) const RULE: Rule = Rule {
     advice: "Set the quota for the address with kafka-configs.sh. Then delete the host name's quota while the name \
              still resolves.",
     kafka: "ClientQuotaMetadataManager.handleIpQuota, DynamicClientQuotaPublisher",
-    messages: &[],
+    messages: &["Unable to resolve address"],
     check: Check::State(check),
 };
 

@@ -14,7 +14,11 @@ pub(super) const RULE: Rule = Rule {
               shutdown, but the files of this node show that it was not stopped.",
     advice: "Start the nodes that are down, with their disks. Nothing needs to be repaired.",
     kafka: "LeaderState.timeUntilCheckQuorumExpires, KIP-595",
-    messages: &[],
+    messages: &[
+        "we still don't know the high water mark",
+        "unable to register with the controller quorum",
+        "Did not receive fetch request from the majority of the voters",
+    ],
     check: Check::State(check),
 };
 

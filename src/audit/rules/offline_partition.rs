@@ -13,7 +13,7 @@ pub(super) const RULE: Rule = Rule {
     advice: "Start a broker that is in the ISR or the ELR of the partition. Only when none of them comes back, elect \
              a leader from the rest in an unclean election: records that it lacks are lost.",
     kafka: "ControllerMetadataMetrics, PartitionRegistration.hasLeader",
-    messages: &[],
+    messages: &["Cannot trigger unclean leader election for offline partition"],
     check: Check::State(check),
 };
 

@@ -14,7 +14,7 @@ pub(super) const RULE: Rule = Rule {
     meaning: "Kafka 4.0 and later read metadata.version 3.3-IV3 (7) and newer. On an older one no node starts.",
     advice: "Raise it on 3.x before you upgrade to 4.x.",
     kafka: "MetadataVersion.MINIMUM_VERSION",
-    messages: &[],
+    messages: &["Unsupported metadata version - if you are currently upgrading"],
     check: Check::State(check),
 };
 

@@ -1,4 +1,4 @@
-use crate::audit::fixes::{GONE, retire_controller};
+use crate::audit::fixes::{GONE, can_unregister_controllers, retire_controller};
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{Fix, RuleCode, Severity};
@@ -34,5 +34,6 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         hits.add(&key, member.registration, open.join(", "));
     }
     hits.fix(Fix::new("restart it: it registers what it supports").when("if it runs"));
-    hits.fix_each(GONE, |id| retire_controller(context, id));
+    let when = if can_unregister_controllers(context) { GONE } else { "if it has left (patched Kafka)" };
+    hits.fix_each(when, |id| retire_controller(context, id));
 }

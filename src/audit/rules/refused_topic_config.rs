@@ -22,7 +22,7 @@ pub(super) const RULE: Rule = Rule {
     advice: "Set a valid value, or delete the config. From metadata.version 3.7-IV0 on the controllers accept this \
              even when no broker is up. Do it before a broker is restarted or upgraded.",
     kafka: "LogConfig, LogManager.fetchTopicConfigOverrides, BrokerMetadataPublisher, KAFKA-19080",
-    messages: &[],
+    messages: &["Error starting LogManager"],
     check: Check::State(check),
 };
 

@@ -20,7 +20,7 @@ pub(super) const RULE: Rule = Rule {
              back, stop this node, copy its metadata directory, write the directory.id of the voter into \
              meta.properties, and start it: that is a last resort.",
     kafka: "VoterSet.isVoter, ReplicaKey, KIP-853",
-    messages: &[],
+    messages: &["sent a voter key*match the local key", "INVALID_VOTER_KEY"],
     check: Check::State(check),
 };
 

@@ -12,7 +12,7 @@ pub(super) const RULE: Rule = Rule {
     advice: "Find out who creates it, and delete the topic with kafka-topics.sh. That leaves the directory alone. Do \
              not delete, move or rename __cluster_metadata-0 by hand.",
     kafka: "Topic.CLUSTER_METADATA_TOPIC_NAME",
-    messages: &[],
+    messages: &["already contained topic ID AAAAAAAAAAAAAAAAAAAAAQ"],
     check: Check::State(check),
 };
 

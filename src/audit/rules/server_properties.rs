@@ -16,7 +16,15 @@ pub(super) const RULE: Rule = Rule {
               is lost or damaged. Reported only when the file is given.",
     advice: "Correct the file and start the node again. Do not format anything, and do not delete quorum-state.",
     kafka: "KafkaConfig.validateValues, QuorumConfig, KIP-853",
-    messages: &[],
+    messages: &[
+        "we still don't know the high water mark",
+        "unable to register with the controller quorum",
+        "Starting voters are VoterSet(voters={})",
+        "AuthorizerNotReadyException",
+        "If process.roles contains * in the set of voters",
+        "If using process.roles, *controller.quorum",
+        "Stored node id * doesn't match previous node id",
+    ],
     check: Check::State(check),
 };
 

@@ -21,7 +21,7 @@ pub(super) const RULE: Rule = Rule {
              controller.quorum.bootstrap.servers. In a static one give every node the same \
              controller.quorum.voters: bootstrap servers alone give it no voters.",
     kafka: "QuorumFeatures, controller.quorum.voters, IgnoredStaticVoters",
-    messages: &[],
+    messages: &["voter set*is different from the*state file"],
     check: Check::State(check),
 };
 

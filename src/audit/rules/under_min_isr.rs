@@ -17,7 +17,7 @@ pub(super) const RULE: Rule = Rule {
     advice: "Find out why the other replicas are out of sync. Lowering min.insync.replicas lets producers continue \
              with fewer copies of what they write.",
     kafka: "Partition.isUnderMinIsr, KafkaConfigSchema.resolveEffectiveTopicConfig",
-    messages: &[],
+    messages: &["is insufficient to satisfy the min.isr requirement", "NOT_ENOUGH_REPLICAS"],
     check: Check::Partitions {
         breaks: |case| case.is_read_only() && matches!(case.lacks(), Lacks::Nothing | Lacks::Other),
         tell: |case| {

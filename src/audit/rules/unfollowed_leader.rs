@@ -19,7 +19,10 @@ pub(super) const RULE: Rule = Rule {
     advice: "Check that the other voters can connect to the leader: its address, the firewall, certificates and \
              authentication. Do not format, and do not delete quorum-state.",
     kafka: "LeaderState.timeUntilCheckQuorumExpires, KafkaRaftClient",
-    messages: &[],
+    messages: &[
+        "we still don't know the high water mark",
+        "Did not receive fetch request from the majority of the voters",
+    ],
     check: Check::State(check),
 };
 

@@ -15,7 +15,7 @@ pub(super) const RULE: Rule = Rule {
              it out of the voters: with kafka-metadata-quorum.sh, or in a static quorum from controller.quorum.voters \
              in the file of every node.",
     kafka: "ControllerRegistrationManager, QuorumFeatures",
-    messages: &[],
+    messages: &["has not registered, and may not support this feature"],
     check: Check::State(check),
 };
 

@@ -16,7 +16,7 @@ pub(super) const RULE: Rule = Rule {
     advice: "Upgrade the node before you start it. If it will not come back, unregister it; a controller needs \
              metadata.version 4.4-IV2 for that.",
     kafka: "ClusterControlManager.registerBroker, FeatureControlManager.replay",
-    messages: &[],
+    messages: &["Unable to register because the broker does not support"],
     check: Check::State(check),
 };
 

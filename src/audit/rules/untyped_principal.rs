@@ -14,7 +14,7 @@ pub(super) const RULE: Rule = Rule {
               such an ACL: something else wrote it.",
     advice: "Remove the ACL with kafka-acls.sh as a super user, and add it again with User: before the name.",
     kafka: "StandardAcl.kafkaPrincipal, StandardAuthorizerData",
-    messages: &[],
+    messages: &["Could not parse principal from"],
     check: Check::State(check),
 };
 

@@ -212,7 +212,7 @@ fn a_shutdown_of_ten_minutes_is_stuck() {
 fn steps(rule: &str, records: Vec<(i64, RecordBuilder)>) -> Vec<String> {
     let audit = audited(&records, &Parameters::default());
     let found = audit.ruled.iter().find(|problem| problem.code.as_str() == rule).unwrap();
-    found.fixes.iter().map(|step| step.action.clone()).collect()
+    found.fixes.iter().map(|fix| fix.command.as_ref().map_or_else(|| fix.action.clone(), ToString::to_string)).collect()
 }
 
 /// No broker starts with such a value, so the controllers have to take the change.

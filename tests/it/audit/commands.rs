@@ -72,18 +72,16 @@ fn starting_a_broker_is_known_to_the_plan() {
 /// Whatever becomes of a broker, the partitions that miss it can be found by the code of their own rule.
 #[test]
 fn symptoms_are_found_under_every_cause() {
-    let fenced = || broker(2, 3, 33, "a", &[]).set("Fenced", true);
-    let unregistered = record("UnregisterBrokerRecord", 0).set("BrokerId", 2).set("BrokerEpoch", 2i64);
+    let fenced = || broker(4, 3, 33, "a", &[]).set("Fenced", true);
+    let unregistered = record("UnregisterBrokerRecord", 0).set("BrokerId", 4).set("BrokerEpoch", 2i64);
     for (cause, change, seconds) in [
         ("broker-down", vec![fenced()], 3600),
         ("gone-broker", vec![fenced()], 2 * 86_400),
         ("unregistered-broker", vec![fenced().set("BrokerEpoch", 2i64), unregistered], 3600),
     ] {
         let min_isr = config(2, "u", "min.insync.replicas", Some("2"));
-        let short = [topic("u", U), partition(U, 0, &[1, 2]).set("Isr", vec![1]), min_isr];
+        let short = [topic("u", U), partition(U, 0, &[1, 4]).set("Isr", vec![1]), min_isr];
         let mut records: Vec<_> = cluster().into_iter().chain(short).chain(change).map(|r| (0, r)).collect();
-        let shrunk = crate::made::change(0).set("Isr", vec![1, 3]);
-        records.push((0, shrunk));
         records.extend((1..=seconds / 50).map(|n| (n * 50, record("NoOpRecord", 0))));
         let ruled = audited(&records, &Parameters::default()).ruled;
         let problem = ruled.iter().find(|problem| problem.code.as_str() == cause).expect(cause);

@@ -42,7 +42,7 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "removable-controller",
             breaks: vec![feature("metadata.version", 33)],
-            tells: &["controller 3001: decommissioned 2023-11-14 22:13:26 1 kafka-cluster.sh 3001"],
+            tells: &["controller 3001: decommissioned 2023-11-14 22:13:26 1"],
             near: vec![feature("metadata.version", 32)],
         },
         Example {

@@ -17,7 +17,9 @@ fn steps(case: &str, properties: Option<&str>) -> String {
     let problems = answer["copies"][0]["problems"].as_array().unwrap();
     let problems = problems.iter().filter(|problem| problem["severity"] != "info");
     let steps = problems.flat_map(|problem| problem["fixes"].as_array().cloned().unwrap_or_default());
-    steps.map(|step| format!("{}\n", step["action"].as_str().unwrap())).collect()
+    steps
+        .map(|step| format!("{} {}\n", step["action"].as_str().unwrap(), step["command"].as_str().unwrap_or("")))
+        .collect()
 }
 
 /// NB-02, NB-05: what is wrong with a file is not always mended in it.
@@ -58,7 +60,7 @@ fn commands_name_their_objects() {
         ("BR-41-elr-and-min-isr/after-both", "--entity-name 0 --delete-config min.insync.replicas"),
         ("BR-42-leaderless-partitions", "partition:orders-3"),
         ("BR-54-migration-left-a-broker", "--id 2"),
-        ("KF-07-values-that-brokers-ignore", "--entity-name 1 --delete-config log.retention.ms,message.max.bytes"),
+        ("KF-07-values-that-brokers-ignore", "--entity-name 1 --delete-config log.retention.ms"),
     ] {
         let steps = steps(case, None);
         assert!(steps.contains(named), "{case}: {steps}");

@@ -5,6 +5,7 @@ mod audit;
 mod copies;
 pub(crate) mod cut;
 mod diff;
+mod explain;
 mod follow;
 mod goldens;
 mod help;

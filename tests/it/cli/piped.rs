@@ -10,7 +10,7 @@ use std::path::Path;
 use std::process::{Output, Stdio};
 
 /// Runs a command that gets so much on standard input.
-fn piped(args: &[&str], mut input: impl Read + Send) -> Ran {
+pub(super) fn piped(args: &[&str], mut input: impl Read + Send) -> Ran {
     let mut command = command();
     command.args(args).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
