@@ -1,5 +1,5 @@
-//! What keys of the browser cost over 2,000,000 partitions, drawing included. Goals: a key within 16 ms, a filter over all
-//! rows within 100 ms.
+//! What the browser's keys cost over 2,000,000 partitions, or over the path that is given as an argument. Goals: the
+//! first screen within twice the time of reading, a frame within 16 ms of every key, a filter within 100 ms.
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot go on has failed")]
 
@@ -8,11 +8,9 @@ use kraftlens::image::Timeline;
 use kraftlens::log::Options;
 use kraftlens::log::writer::{BatchWriter, segment_name};
 use kraftlens::record::{Owned, record};
-use kraftlens::tree::{Node, Secrets, TopicsBy, Tree};
-use kraftlens::tui::Rehearsal;
+use kraftlens::tui::HeadlessApp;
 use std::path::Path;
-use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 #[path = "../tests/large/mod.rs"]
 mod large;
@@ -39,53 +37,73 @@ fn write_log(folder: &Path) {
     std::fs::write(folder.join(segment_name(Offset(BASE))), log).unwrap();
 }
 
-/// Prints the median of eleven runs.
-fn measure<T>(name: &str, mut run: impl FnMut() -> T) {
-    let mut times = [(); 11].map(|()| {
-        let began = Instant::now();
-        std::hint::black_box(run());
-        began.elapsed()
-    });
+fn median(mut times: Vec<Duration>) -> f64 {
     times.sort();
-    println!("{name:60} {:8.1} ms", times[5].as_secs_f64() * 1000.0);
+    times[times.len() / 2].as_secs_f64() * 1000.0
+}
+
+/// Prints how long the last key of `typed` takes to its frame, and until all panels are filled in. `undo` leads back.
+fn measure(browser: &mut HeadlessApp, name: &str, [typed, last, undo]: [&str; 3]) {
+    let (mut frames, mut filled) = (Vec::new(), Vec::new());
+    for _ in 0..5 {
+        browser.press(typed).finish();
+        let began = Instant::now();
+        browser.press(last);
+        frames.push(began.elapsed());
+        browser.finish();
+        filled.push(began.elapsed());
+        browser.press(undo).finish();
+    }
+    // Tables and histories are cached, so the slowest run is usually the first.
+    let slowest = |times: &[Duration]| times.iter().max().unwrap().as_secs_f64() * 1000.0;
+    let (worst, first) = (slowest(&frames), slowest(&filled));
+    println!("{name:44} {:8.1} {worst:8.1} {:8.1} {first:8.1}", median(frames), median(filled));
+}
+
+fn browse(path: &Path) {
+    let began = Instant::now();
+    drop(Timeline::open(path, Options::default(), &()).unwrap());
+    println!("reading alone {:.0?}", began.elapsed());
+    let began = Instant::now();
+    let mut browser = HeadlessApp::open(path).unwrap();
+    browser.press("");
+    println!("first screen {:.0?}", began.elapsed());
+    browser.finish();
+    println!("all its panels {:.0?}", began.elapsed());
+    println!("{:44} {:>8} {:>8} {:>8} {:>8}", "ms", "frame", "worst", "filled", "worst");
+    for tab in 2..=9 {
+        measure(&mut browser, &format!("tab {tab}"), ["1", &tab.to_string(), ""]);
+    }
+    for (name, keys) in [
+        ("overview: a step back", ["1", "K", "E"]),
+        ("timeline: zoom", ["2", "+", "-"]),
+        ("timeline: move along the lanes", ["2", "h", "l"]),
+        ("timeline: filter", ["2/dow", "n", "<Esc>"]),
+        ("timeline: what an event changed", ["2G", "D", "<Esc>"]),
+        ("timeline: go to an event", ["2Gk", "<Enter>", "E"]),
+        ("nodes: the next broker", ["1:brokers<Enter>", "j", ""]),
+        ("topics: the next topic", ["3", "j", "k"]),
+        ("tree: list all topics", [":ls /image/topics/byName", "<Enter>", "h"]),
+        ("complete a topic", [":cd /image/topics/byName/team-07", "<Tab>", "<Esc>"]),
+        ("search", [":topic09", "9", "<Esc>"]),
+        ("partitions: the next one", [":partitions<Enter>", "j", "k"]),
+        ("partitions: a step back", ["", "K", "E"]),
+    ] {
+        measure(&mut browser, name, keys);
+    }
+    for filter in ["topic-099990-7", "!07|99", "leader = 3", "underMinIsr", "topic ~ *99 and 5 in replicas"] {
+        let (typed, last) = filter.split_at(filter.len() - 1);
+        measure(&mut browser, &format!("filter {filter}"), [&format!("/{typed}"), last, "<Esc>"]);
+    }
+    measure(&mut browser, "sort", ["sgjj", "<Enter>", ""]);
 }
 
 fn main() {
-    let folder = tempfile::tempdir().unwrap();
-    large::checkpoint(folder.path(), TOPICS, PARTITIONS);
-    write_log(folder.path());
-    let (timeline, stop) = Timeline::open(folder.path(), Options::default(), &()).unwrap();
-    let state = Arc::new(stop.state.clone());
-    let tree = Tree::new(&state, Secrets::Masked);
-    measure("complete a topic at the prompt", || tree.matching(&Node::TopicsBy(TopicsBy::Name), "team-07", 1000));
-    measure("first frame and the whole diagnosis", || Rehearsal::new(Arc::clone(&state)).press(""));
-    let mut browser = Rehearsal::through_time(timeline, stop);
-    browser.press(":partitions<Enter>");
-    for filter in [
-        "topic-099990-7",
-        "leader = 3",
-        "underMinIsr",
-        "isrCount < replicaCount",
-        "topic ~ *99 and 5 in replicas",
-        "5 in replicas",
-    ] {
-        // All letters but the last are typed before: it is typed and taken back.
-        let (typed, last) = filter.split_at(filter.len() - 1);
-        browser.press(&format!("/{typed}"));
-        measure(&format!("two filters: {filter}"), || browser.press(&format!("{last}<BS>")));
-        browser.press("<Esc>");
+    if let Some(path) = std::env::args().skip(1).find(|argument| !argument.starts_with('-')) {
+        return browse(Path::new(&path));
     }
-    for (name, there, back) in [
-        ("down and up", "j", "k"),
-        ("the records of the log", "7", ":partitions<Enter>"),
-        ("a step back and on", "K", "J"),
-        // Last, or every step would sort again.
-        ("sort twice", "sjj<Enter>", "s<Enter>"),
-    ] {
-        measure(name, || {
-            browser.press(there);
-            browser.press(back)
-        });
-    }
-    measure("find", || browser.press(":topic099<Esc>"));
+    let dir = tempfile::tempdir().unwrap();
+    large::checkpoint(dir.path(), TOPICS, PARTITIONS);
+    write_log(dir.path());
+    browse(dir.path());
 }

@@ -63,7 +63,7 @@ fn a_partition_that_changed_takes_no_more() {
 #[cfg(feature = "tui")]
 #[test]
 fn the_browser_takes_at_most_25_bytes_a_partition() {
-    use kraftlens::tui::Rehearsal;
+    use kraftlens::tui::HeadlessApp;
     // The buffers of threads, filters and the fuzzy matcher.
     const FIXED: usize = 1 << 20;
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
@@ -74,24 +74,25 @@ fn the_browser_takes_at_most_25_bytes_a_partition() {
     let state = Arc::new(State::read(Arc::new(log)));
     let count = (topics * partitions) as usize;
     let before = HEAP.current_usage();
-    let mut browser = Rehearsal::new(state);
+    let mut browser = HeadlessApp::new(state);
     let mut wide = Vec::new();
     for (keys, seen) in [
-        ("", "overview"),
-        ("2", "topics: 3,500"),
-        (":partitions<Enter>", "partitions: 70,000"),
+        ("", "Brokers: "),
+        ("2", "Timeline"),
+        ("3", "Topics: 3,500"),
+        (":partitions<Enter>", "Partitions: 70,000"),
         ("/isrCount = 3<Enter>", "70,000 of 70,000"),
         ("<Esc>sjj<Enter>", "leader"),
-        ("7", "records"),
+        ("8", "Records: "),
         ("g", "topic"),
-        (":team-07<Esc>", "records"),
-        ("3", "brokers"),
-        ("t", "tree"),
+        (":team-07<Esc>", "Records: "),
+        ("44", "Brokers: "),
+        ("t", "Tree: "),
         // The history of a partition reads the log again.
         (":partitions<Enter>H", "set before offset"),
     ] {
         HEAP.reset_peak_usage();
-        let screen = browser.press(keys);
+        let screen = browser.press(keys).finish();
         assert!(screen.contains(seen), "{keys}:\n{screen}");
         let each = |bytes: usize| {
             let own = bytes.saturating_sub(before).saturating_sub(FIXED);

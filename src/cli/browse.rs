@@ -10,28 +10,24 @@ use std::path::PathBuf;
 #[cfg(feature = "tui")]
 pub(super) fn run(path: PathBuf, common: &Common, console: &mut Console<'_>) -> Answer {
     use super::outcome::{Failure, Outcome};
-    use super::shell;
-    use crate::image::Timeline;
+    use crate::source::STDIN;
     use crate::tui;
     use std::io::IsTerminal as _;
-    use std::path::Path;
-    use std::sync::Arc;
 
     let dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
-    if dumb || !console.terminal || !std::io::stdin().is_terminal() {
+    // With the files on stdin, keys come from the terminal itself, as in less.
+    let has_keys =
+        std::io::stdin().is_terminal() || path.as_os_str() == STDIN && std::fs::File::open("/dev/tty").is_ok();
+    if dumb || !console.terminal || !has_keys {
         return info::run(&info::InfoArgs::of(path), common, console);
     }
     let options = tui::Options {
         secrets: common.secrets(),
         theme: if console.paint.is_on() { tui::Theme::Colours } else { tui::Theme::Plain },
         reading: common.options(),
+        flags: common.reading_flags(),
     };
-    let open = |path: &Path| {
-        let (reading, from) = (common.options(), path.to_owned());
-        let load = move |watch: &tui::Watch| Timeline::open(&from, reading.clone(), watch);
-        tui::Opening { load: Arc::new(load), commands: Arc::new(shell::Inside::new(path.to_owned(), common.apart())) }
-    };
-    match tui::run(&path, &open, options) {
+    match tui::run(vec![path], options) {
         // The browser has already shown the problems.
         Ok(left) => {
             for text in left.copied {

@@ -297,10 +297,10 @@ impl Common {
         Self { at, ..self.clone() }
     }
 
-    /// The same flags for another moment, with secrets or without.
+    /// The flags that decide how files are read, whatever the moment and the secrets.
     #[cfg(feature = "tui")]
-    pub(crate) fn seeing(&self, at: Option<Moment>, secrets: Secrets) -> Self {
-        Self { at, reveal: secrets == Secrets::Revealed, ..self.clone() }
+    pub(crate) fn reading_flags(&self) -> Vec<String> {
+        Self { at: None, reveal: false, ..self.clone() }.flags_behind(&[])
     }
 
     /// A ready-to-paste command about the same state.
@@ -361,12 +361,6 @@ impl Common {
     /// Whether both lead to the same state.
     pub(crate) fn reads_like(&self, other: &Self) -> bool {
         self.at == other.at && self.trust() == other.trust() && self.assume_compatible == other.assume_compatible
-    }
-
-    /// The same flags with their own notes and warnings.
-    #[cfg(feature = "tui")]
-    pub(crate) fn apart(&self) -> Self {
-        Self { notes: Arc::default(), warnings: Warnings::default(), ..self.clone() }
     }
 
     pub(crate) fn read(&self, path: &Path) -> Result<State> {

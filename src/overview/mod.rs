@@ -23,6 +23,5 @@ pub(crate) use details::details;
 pub(crate) use growth::{FlappingReport, GrowthReport};
 pub(crate) use incomplete::Incomplete;
 pub(crate) use page::{Extras, page};
-pub(crate) use quorum::{QuorumReport, controllers};
 pub(crate) use report::Report;
 pub(crate) use subject::Subject;

@@ -1,523 +1,588 @@
-//! One state being browsed: the views that were opened on it, the details of what is selected, and which
-//! pane has the focus.
+//! One state being browsed: the screens that were opened on it, the details of the selection, and the focus.
 
-use super::detail::{Detail, Page};
-use super::frame::beside_scrollbar;
-use super::judged::Judged;
+use super::detail::{Detail, Section};
+use super::events::EventLog;
+use super::health::Health;
 use super::keys::Command;
-use super::layout::{Layout, Share};
+use super::layout::{Layout, Placement, Request, inside};
 use super::model::Focus;
-use super::time::{Arrived, Mark, TimeBar};
-use super::views::page::{PageView, What};
+use super::pager::fold;
+use super::time::{Arrived, Mark, Move, TimeBar};
 use super::views::records::record_at;
 use super::views::table::TableView;
-use super::views::{Object, Step, TABS, VIEWS, View, ViewId, configs_of, partitions_of};
-use super::work::{Task, answer};
+use super::views::{Object, Step, Target, View, ViewId, controllers, diff, in_force, overview};
+use super::work::{Task, take_result};
 use super::world::World;
+use crate::ids::Offset;
 use crate::image::Stride;
-use crate::model::{Id, Kind};
-use crate::text::shell_word;
-use crate::tree::Node;
+use crate::model::{Id, Kind, paths};
+use crate::text::{Rfc3339, shell_word};
+use crate::tree::{Node, Secrets};
+use ratatui::layout::Rect;
+use ratatui::text::Line;
+use std::path::PathBuf;
 use std::sync::Arc;
 
-/// A main view and the stack of views opened from it.
+/// Views that are shown together.
+#[derive(Debug)]
+pub(super) struct Screen {
+    pub(super) panels: Vec<Box<dyn View>>,
+    pub(super) active: usize,
+}
+
+/// A main screen and the stack of screens opened from it.
 #[derive(Debug)]
 struct Trail {
     id: ViewId,
-    /// Never empty: the last one is on the screen.
-    views: Vec<Box<dyn View>>,
+    /// Never empty: the last one is shown.
+    screens: Vec<Screen>,
+}
+
+impl Trail {
+    fn open(id: ViewId, world: &World) -> Self {
+        let panels = id.entry().map(|entry| (entry.open)(world)).unwrap_or_default();
+        let active = if id == ViewId::Overview { overview::FIRST_PANEL } else { 0 };
+        Self { id, screens: vec![Screen { panels, active }] }
+    }
 }
 
 #[derive(Debug)]
 pub(super) struct Browser {
     pub(super) world: World,
     pub(super) time: TimeBar,
-    /// The running diagnosis.
-    judging: Option<Task<Judged>>,
-    /// The running search for an earlier healthy state.
-    looking_back: Option<Task<Judged>>,
+    diagnosis: Option<Task<Health>>,
+    /// The diagnosis of the end of the log, kept while other moments are shown.
+    final_health: Option<(Offset, Arc<Health>)>,
+    history: Option<Task<EventLog>>,
+    /// Whether the log has grown since its history was read.
+    history_is_stale: bool,
+    /// Whether other moments reuse the diagnosis. Only for random keys, where audits would take most of the time.
+    pub(super) keeps_diagnosis: bool,
     /// Visited trails, the current one last. Never empty.
     trails: Vec<Trail>,
     /// Trails left with Escape, kept so that they can be resumed.
     left: Vec<Trail>,
     pub(super) detail: Option<Detail>,
-    /// The current page of the detail pane.
-    page: Page,
-    /// Whether the user opened the detail pane.
-    is_open: bool,
+    section: Section,
+    /// Whether the user opened the details, which then get more room.
+    details_open: bool,
     pub(super) focus: Focus,
+    /// The text above the panels.
+    pub(super) banner: Vec<Line<'static>>,
     /// The path that `cd` led to, unless that is the root.
     pub(super) directory: Option<String>,
+    /// Another copy that the user asked for; the model reads it.
+    pub(super) requested_copy: Option<PathBuf>,
 }
 
 impl Browser {
     pub(super) fn new(world: World, time: TimeBar) -> Self {
-        let first = ViewId::Overview;
         let mut browser = Self {
-            trails: vec![Trail { id: first, views: open(first, &world) }],
+            trails: vec![Trail::open(ViewId::Overview, &world)],
             left: Vec::new(),
             world,
             time,
-            judging: None,
-            looking_back: None,
+            diagnosis: None,
+            final_health: None,
+            history: None,
+            history_is_stale: false,
+            keeps_diagnosis: false,
             detail: None,
-            page: Page::Facts,
-            is_open: false,
+            section: Section::Summary,
+            details_open: false,
             focus: Focus::View,
+            banner: Vec::new(),
             directory: None,
+            requested_copy: None,
         };
-        if browser.world.judged.is_none() {
-            browser.judge(false);
-        }
+        browser.start_diagnosis();
         browser
     }
 
-    /// Starts diagnosing the current state.
-    fn judge(&mut self, must: bool) {
-        let (state, is_end) = (self.world.state.clone(), self.world.here.is_end);
-        // Deferred work starts only with the next event, and none may come.
-        let work = if must { self.world.work.clone() } else { self.world.work.later() };
-        self.looking_back = None;
-        self.judging = Some(work.start(move |watch| Judged::of(&state, is_end, must, watch)));
+    /// Diagnoses the state, unless that is done. A large one is checked for damage first, and then thoroughly.
+    fn start_diagnosis(&mut self) {
+        let world = self.world.clone();
+        let is_done = world.health.as_ref().is_some_and(|health| health.is_thorough);
+        self.diagnosis = (!is_done).then(|| {
+            self.world.work.start(move |watch| {
+                Health::check(&world.state, world.here.is_end, &world.input.copies, world.health.is_some(), watch)
+            })
+        });
     }
 
-    /// Whether the diagnosis is still running. During time travel only the diagnosis pages wait for it.
-    pub(super) fn is_judging(&self) -> bool {
-        self.judging.is_some() && (!self.time.is_shown || self.view().is_some_and(View::shows_diagnosis))
+    pub(super) fn is_checking(&self) -> bool {
+        self.diagnosis.is_some()
+    }
+
+    /// How far the history has been read, in percent.
+    pub(super) fn history_progress(&self) -> Option<usize> {
+        self.history.as_ref().map(Task::percent)
+    }
+
+    /// Whether anything on the screen waits for a background task.
+    pub(super) fn is_busy(&self) -> bool {
+        self.screen().is_some_and(|screen| screen.panels.iter().any(|view| view.busy().is_some()))
+            || self.time.busy().is_some()
+            || self.detail.as_ref().is_some_and(Detail::is_busy)
+            || self.is_checking()
+            || self.history.is_some()
     }
 
     /// Switches to another state, keeping the position in each view.
-    pub(super) fn renew(&mut self, world: World) {
-        let work = world.work.clone();
+    pub(super) fn set_world(&mut self, mut world: World) {
+        if self.world.here.is_end {
+            self.final_health = self.world.health.clone().map(|health| (self.world.here.offset, health));
+        }
+        if !Arc::ptr_eq(&world.input, &self.world.input) || world.secrets != self.world.secrets {
+            (self.history, self.final_health) = (None, None);
+        }
+        let known = self
+            .final_health
+            .clone()
+            .filter(|(offset, _)| *offset == world.here.offset && self.time.following.is_none());
+        let kept = self.world.health.clone().filter(|_| self.keeps_diagnosis);
+        world.health = world.health.or(known.map(|(_, health)| health)).or(kept);
+        self.history_is_stale |= self.time.following.is_some();
         self.world = world;
         self.detail = None;
-        if self.world.judged.is_none() {
-            self.judge(false);
-        }
-        // Hidden views are refreshed lazily.
-        self.world.work = work.later();
-        let shown = self.trails.last_mut().and_then(|trail| trail.views.pop());
-        for trail in self.trails.iter_mut().chain(&mut self.left) {
-            for view in &mut trail.views {
-                view.renew(&self.world);
-            }
-        }
-        self.world.work = work;
-        if let (Some(mut shown), Some(trail)) = (shown, self.trails.last_mut()) {
-            shown.renew(&self.world);
-            trail.views.push(shown);
-        }
+        self.start_diagnosis();
+        self.reload_views();
     }
 
-    /// Shows the target of a time move once it is loaded. Returns a status message.
+    fn reload_views(&mut self) {
+        // The tasks start when a view is next updated, so hidden views cost nothing.
+        let mut world = self.world.clone();
+        world.work = world.work.later();
+        let screens = self.trails.iter_mut().chain(&mut self.left).flat_map(|trail| &mut trail.screens);
+        screens.flat_map(|screen| &mut screen.panels).for_each(|view| view.reload(&world));
+    }
+
+    pub(super) fn travel(&mut self, to: Move) {
+        self.time.go(to, &self.world.work);
+    }
+
+    fn travel_and_show(&mut self, to: Move) {
+        self.travel(to);
+        self.show(ViewId::Overview);
+    }
+
+    /// Shows the target of a move in time once it is loaded. Returns a status message.
     pub(super) fn arrive(&mut self) -> Option<String> {
-        let work = self.world.work.clone();
-        match self.time.arrived(&work)? {
+        match self.time.arrived(&self.world.work)? {
             Ok(Arrived::Later(state)) => {
-                self.world.grown(state, &self.time.here);
+                (self.world.state, self.world.here) = (state, self.time.here.clone());
                 None
             }
             Ok(Arrived::At(loaded)) => {
-                let (marked, said) = (loaded.mark.is_some(), loaded.said);
-                let world = self.world.moved(*loaded);
-                self.renew(world);
-                if marked {
-                    self.show(ViewId::Diff);
+                let (is_marked, message) = (loaded.mark.is_some(), loaded.message);
+                self.set_world(self.world.moved(*loaded));
+                if is_marked {
+                    self.show(ViewId::Changes);
                 }
-                said.map(str::to_owned)
+                message.map(str::to_owned)
             }
             Err(why) => Some(why),
         }
     }
 
     /// Toggles the mark. Returns a status message.
-    pub(super) fn mark(&mut self) -> String {
+    pub(super) fn toggle_mark(&mut self) -> &'static str {
         let here = self.time.here.clone();
         self.time.is_shown = true;
-        let marked = self.world.mark.as_ref().map(|mark| mark.here.offset);
-        let words = if marked == Some(here.offset) {
-            self.world.mark = None;
-            "mark removed".to_owned()
-        } else {
-            let state = self.world.state.clone();
-            let words = "marked: go to another time and press D to compare".to_owned();
-            self.world.mark = Some(Mark { state, here });
-            words
-        };
-        if let Some((view, world)) = self.view_mut() {
-            view.renew(world);
-        }
-        words
+        let was_here = self.world.mark.take().is_some_and(|mark| mark.here.offset == here.offset);
+        self.world.mark = (!was_here).then(|| Mark { state: self.world.state.clone(), here });
+        self.reload_views();
+        if was_here { "mark removed" } else { "marked: go to another time and press D to compare" }
     }
 
+    pub(super) fn screen(&self) -> Option<&Screen> {
+        self.trails.last()?.screens.last()
+    }
+
+    /// The current screen, and the world that its views are given.
+    pub(super) fn screen_mut(&mut self) -> Option<(&mut Screen, &World)> {
+        Some((self.trails.last_mut()?.screens.last_mut()?, &self.world))
+    }
+
+    /// The active view.
     pub(super) fn view(&self) -> Option<&dyn View> {
-        let view = self.trails.last()?.views.last()?;
-        Some(view.as_ref())
+        let screen = self.screen()?;
+        Some(screen.panels.get(screen.active)?.as_ref())
     }
 
-    /// The view on the screen, and the world that it is given.
     pub(super) fn view_mut(&mut self) -> Option<(&mut dyn View, &World)> {
-        let view = self.trails.last_mut()?.views.last_mut()?;
-        Some((view.as_mut(), &self.world))
+        let (screen, world) = self.screen_mut()?;
+        Some((screen.panels.get_mut(screen.active)?.as_mut(), world))
     }
 
-    /// The main view of the current trail.
+    /// The main screen of the current trail.
     pub(super) fn current(&self) -> Option<ViewId> {
         self.trails.last().map(|trail| trail.id)
     }
 
-    /// The breadcrumbs of the current trail.
-    pub(super) fn crumbs(&self) -> String {
-        let views = self.trails.last().into_iter().flat_map(|t| &t.views);
-        let crumbs: Vec<String> = views.map(|view| view.crumb(&self.world)).collect();
-        crumbs.join(" › ")
-    }
-
-    /// Whether the current view is the root of its trail.
-    fn is_at_start(&self) -> bool {
-        self.trails.last().is_none_or(|trail| trail.views.len() <= 1)
-    }
-
-    /// Switches to a main view; if already there, to its next table.
-    pub(super) fn show(&mut self, id: ViewId) {
-        let is_there = self.current() == Some(id) && self.is_at_start() && self.focus == Focus::View;
-        self.close_details();
-        if is_there && let Some((view, world)) = self.view_mut() {
-            view.next_table(world);
-            return;
+    /// The titles of the views that led to the active one, and its own.
+    pub(super) fn breadcrumbs(&self) -> String {
+        let screens = self.trails.last().into_iter().flat_map(|trail| &trail.screens);
+        let titles = screens.filter_map(|screen| Some(screen.panels.get(screen.active)?.title()));
+        let mut titles: Vec<String> = titles.collect();
+        if let (Some(ViewId::Overview), Some(first)) = (self.current(), titles.first_mut()) {
+            "Overview".clone_into(first);
         }
-        let known = self.trails.iter().position(|trail| trail.id == id);
-        let known = known.map(|at| self.trails.remove(at));
-        let known = known.or_else(|| {
-            let left = self.left.iter().position(|trail| trail.id == id);
-            left.map(|at| self.left.remove(at))
-        });
-        let mut trail = known.unwrap_or_else(|| Trail { id, views: open(id, &self.world) });
-        trail.views.truncate(1);
+        titles.join(" › ")
+    }
+
+    /// Whether the main screen of `id` is shown.
+    fn is_at(&self, id: ViewId) -> bool {
+        self.trails.last().is_some_and(|trail| trail.id == id && trail.screens.len() == 1)
+    }
+
+    /// Switches to a main screen.
+    pub(super) fn show(&mut self, id: ViewId) {
+        self.close_details();
+        let take = |trails: &mut Vec<Trail>| trails.iter().position(|trail| trail.id == id).map(|i| trails.remove(i));
+        let known = take(&mut self.trails).or_else(|| take(&mut self.left));
+        let mut trail = known.unwrap_or_else(|| Trail::open(id, &self.world));
+        trail.screens.truncate(1);
         self.trails.push(trail);
-        // During time travel a large state is audited only on request.
-        let is_known = self.world.judged.as_ref().is_none_or(|judged| judged.is_complete());
-        if id == ViewId::Problems && !is_known && self.judging.is_none() {
-            self.judge(true);
+    }
+
+    /// Handles the number of a tab: the first press shows it, the next ones go through its panels.
+    pub(super) fn select_tab(&mut self, id: ViewId) {
+        if self.is_at(id)
+            && self.focus == Focus::View
+            && let Some((screen, _)) = self.screen_mut()
+        {
+            screen.active = (screen.active + 1) % screen.panels.len().max(1);
+        }
+        self.show(id);
+    }
+
+    /// Moves the focus through the panels and then, except on the overview, to the details.
+    pub(super) fn cycle_focus(&mut self, forward: bool) {
+        let (from_details, has_details) = (self.focus == Focus::Detail, self.detail.is_some());
+        let stops_at_details = has_details && !self.is_at(ViewId::Overview);
+        let Some((screen, _)) = self.screen_mut() else { return };
+        let count = screen.panels.len().max(1);
+        match (from_details, forward) {
+            (true, false) => {}
+            (false, true) if screen.active + 1 == count && stops_at_details => return self.focus = Focus::Detail,
+            (_, true) => screen.active = (screen.active + 1) % count,
+            (false, false) => screen.active = (screen.active + count - 1) % count,
+        }
+        self.close_details();
+    }
+
+    /// Opens a view on top of the current screen.
+    pub(super) fn push(&mut self, view: Box<dyn View>) {
+        self.close_details();
+        if let Some(trail) = self.trails.last_mut() {
+            trail.screens.push(Screen { panels: vec![view], active: 0 });
         }
     }
 
     /// Performs a step. Returns a status message.
-    pub(super) fn go(&mut self, step: Step) -> Option<String> {
+    pub(super) fn step(&mut self, step: Step) -> Option<String> {
         match step {
-            Step::Stay => {}
-            Step::Say(words) => return Some(words),
-            Step::Detail => {
-                if self.detail.is_some() {
-                    self.is_open = true;
-                    self.focus = Focus::Detail;
-                }
-            }
-            Step::Record(at) => {
-                if self.current() != Some(ViewId::Records) || !self.is_at_start() {
-                    self.show(ViewId::Records);
-                }
-                self.close_details();
-                if let Some((view, world)) = self.view_mut() {
-                    view.reveal_record(at, world);
-                }
-            }
-            Step::Offset(offset) => {
-                return match record_at(self.world.state.image().log(), offset) {
-                    Some(at) => self.go(Step::Record(at)),
-                    None => Some(format!("the log has no record at offset {offset}")),
-                };
-            }
-            Step::Into(view) => {
-                self.close_details();
-                if let Some(trail) = self.trails.last_mut() {
-                    trail.views.push(view);
-                }
-            }
-            Step::Instead(view) => {
-                if let Some(trail) = self.trails.last_mut() {
-                    trail.views.pop();
-                    trail.views.push(view);
-                }
-            }
+            Step::Stay => None,
+            Step::Say(message) => Some(message),
             Step::Back => {
                 self.back();
+                None
             }
-            Step::Visit(node) => return self.visit(&node),
-            Step::Follow(lead) => return self.follow(&lead),
+            Step::Go(target) => self.go(target),
+        }
+    }
+
+    /// Goes to a target. Returns a status message.
+    pub(super) fn go(&mut self, target: Target) -> Option<String> {
+        match target {
+            Target::Details => (self.details_open, self.focus) = (true, Focus::Detail),
+            Target::View(id) => self.show(id),
+            Target::Node(node) => self.visit(&node),
+            Target::InTree(node) => return self.reveal(&node),
+            Target::Path(path) => match self.resolve(&path) {
+                Some(node) => self.visit(&self.world.by_name(node)),
+                None => return Some("it does not exist at this point in time".to_owned()),
+            },
+            Target::Table { kind, title, condition } => {
+                self.push(TableView::open_where(kind, &title, &condition, &self.world));
+            }
+            Target::Record(at) => {
+                self.show(ViewId::Records);
+                let (view, world) = self.view_mut()?;
+                view.reveal(&Object::Record(at), world);
+            }
+            Target::RecordAt(offset) => match record_at(self.world.state.image().log(), offset) {
+                Some(at) => return self.go(Target::Record(at)),
+                None => return Some(format!("the log has no record at offset {offset}")),
+            },
+            Target::Moment(offset) => self.travel_and_show(Move::Offset(offset)),
+            Target::Time(time) => self.travel_and_show(Move::To(Rfc3339(time).to_string())),
+            Target::Changes(from, to) => self.push(diff::open_between(from, to, &self.world)),
+            Target::Event(offset) => {
+                self.show(ViewId::Timeline);
+                let (view, world) = self.view_mut()?;
+                view.reveal_event(offset, world);
+            }
+            Target::Copy(path) => self.requested_copy = Some(path),
         }
         None
     }
 
-    /// Follows a page link: to a problem, filtered partitions, or a node.
-    fn follow(&mut self, lead: &str) -> Option<String> {
-        if let Some(Ok(n)) = lead.strip_prefix('#').map(str::parse) {
-            return self.go(Step::Into(PageView::open(What::Problem(n))));
-        }
-        if let Some(test) = lead.strip_prefix('?') {
-            return self.go(Step::Into(TableView::of(&[Kind::Partition], test, test, &self.world)));
-        }
-        match self.world.tree().find(lead).into_iter().next() {
-            Some(node) => self.visit(&node),
-            None => Some("it does not exist at this point in time".to_owned()),
-        }
-    }
-
     /// Opens the best view for a node: the partitions of a topic, otherwise its table.
-    fn visit(&mut self, node: &Node) -> Option<String> {
-        if let Some(view) = ViewId::of(node) {
-            self.show(view);
-            return None;
+    fn visit(&mut self, node: &Node) {
+        if let Some(id) = ViewId::for_node(node) {
+            return self.show(id);
         }
         let mut view = match node {
-            Node::Topic(_, id) | Node::Partition(_, id, _) => partitions_of(*id, &self.world),
-            Node::Object(Id::Broker(_)) => TableView::open(&[Kind::Broker], &self.world),
-            _ => return self.reveal(node),
+            Node::Topic(_, id) | Node::Partition(_, id, _) => TableView::open_topic(*id, &self.world),
+            Node::Object(Id::Controller(_) | Id::Voter(_)) => controllers::open(&self.world),
+            Node::Object(id) if matches!(id.kind(), Kind::Broker | Kind::Config | Kind::Acl | Kind::Quota) => {
+                TableView::open(id.kind(), &self.world)
+            }
+            _ => return drop(self.reveal(node)),
         };
         if !matches!(node, Node::Topic(..)) {
-            view.reveal(node, &self.world);
+            view.reveal(&Object::Node(node.clone()), &self.world);
         }
-        self.go(Step::Into(view))
+        self.push(view);
     }
 
-    /// Goes to the previous view. Returns false if there is none.
-    pub(super) fn back(&mut self) -> bool {
-        let Some(trail) = self.trails.last_mut() else {
-            return false;
-        };
-        if trail.views.len() > 1 {
-            trail.views.pop();
-        } else if self.trails.len() > 1
-            && let Some(trail) = self.trails.pop()
-        {
-            self.left.push(trail);
-        } else {
-            return false;
+    /// Shows a node in the tree. Returns a message if it has no row.
+    pub(super) fn reveal(&mut self, node: &Node) -> Option<String> {
+        self.show(ViewId::Tree);
+        let (tree, world) = self.view_mut()?;
+        (!tree.reveal(&Object::Node(node.clone()), world)).then(|| "it is not listed in the tree".to_owned())
+    }
+
+    /// Goes to the previous screen. Returns false if there is none.
+    fn back(&mut self) -> bool {
+        match self.trails.as_mut_slice() {
+            [.., trail] if trail.screens.len() > 1 => drop(trail.screens.pop()),
+            [_, _, ..] => self.left.extend(self.trails.pop()),
+            _ => return false,
         }
         self.close_details();
         true
     }
 
     /// Whether `q` would close something instead of quitting.
-    pub(super) fn closes(&self) -> bool {
-        let is_main = VIEWS.iter().take(TABS).any(|entry| Some(entry.id) == self.current());
-        self.focus == Focus::Detail || self.is_open || !self.is_at_start() || !is_main
+    pub(super) fn can_close(&self) -> bool {
+        self.focus == Focus::Detail || !self.current().is_some_and(|id| id.has_tab() && self.is_at(id))
     }
 
-    /// Closes what is on top: the details, or a view that was opened from another one. Returns whether there was anything.
+    /// Closes the details, or a screen that was opened from another one. Returns whether there was anything.
     pub(super) fn close(&mut self) -> bool {
-        if self.focus == Focus::Detail || self.is_open {
+        if self.focus == Focus::Detail {
             self.close_details();
             return true;
         }
-        self.closes() && self.back()
+        self.can_close() && self.back()
     }
 
     pub(super) fn close_details(&mut self) {
-        self.focus = Focus::View;
-        self.is_open = false;
-        self.page = Page::Facts;
+        (self.focus, self.details_open, self.section) = (Focus::View, false, Section::Summary);
     }
 
-    /// Shows a node in the tree. Returns a message if it has no row.
-    pub(super) fn reveal(&mut self, node: &Node) -> Option<String> {
-        if self.current() != Some(ViewId::Tree) || !self.is_at_start() {
-            self.show(ViewId::Tree);
-        }
-        self.close_details();
-        let (tree, world) = self.view_mut()?;
-        let found = tree.reveal(node, world);
-        (!found).then(|| "it is not listed in the tree".to_owned())
-    }
-
-    /// What is selected, where that is a node.
-    pub(super) fn chosen_node(&self) -> Option<Node> {
-        match self.view()?.chosen(&self.world)? {
+    /// The node that the selection is or describes.
+    pub(super) fn selected_node(&self) -> Option<Node> {
+        match self.view()?.selected(&self.world)? {
             Object::Node(node) => Some(node),
-            Object::Record(_) | Object::About(_) => None,
+            Object::About(about) => self.resolve(&about.path),
+            Object::Record(_) => None,
         }
+    }
+
+    /// The node at a tree path, or that of an object's notation.
+    fn resolve(&self, object: &str) -> Option<Node> {
+        let path = match object.chars().next()? {
+            '/' => object.to_owned(),
+            _ => paths(&object.parse().ok()?, &self.world.state).into_iter().next()?,
+        };
+        self.world.tree().find(&path).into_iter().next()
     }
 
     /// Handles the commands that work on any selected object. Returns a status message.
-    pub(super) fn with_chosen(&mut self, command: Command) -> Option<String> {
-        match command {
-            Command::InTree => match self.chosen_node() {
-                Some(node) => self.reveal(&node),
-                None => {
-                    self.show(ViewId::Tree);
-                    None
-                }
-            },
+    pub(super) fn act_on_selection(&mut self, command: Command) -> Option<String> {
+        let section = match command {
+            Command::InTree => return self.go(self.selected_node().map_or(Target::View(ViewId::Tree), Target::InTree)),
             Command::Configs => {
-                let chosen = self.view().and_then(|view| view.chosen(&self.world));
-                match chosen.and_then(|object| configs_of(&object, &self.world)) {
-                    Some(view) => self.go(Step::Into(view)),
-                    None => Some("select a broker or a topic first".to_owned()),
-                }
+                let view = self.selected_node().and_then(|node| in_force::open(&node, &self.world));
+                return view
+                    .map(|view| self.push(view))
+                    .is_none()
+                    .then(|| "select a broker or a topic first".to_owned());
             }
-            _ if self.detail.is_none() => Some("nothing is selected".to_owned()),
+            _ if self.detail.is_none() => return Some("nothing is selected".to_owned()),
             Command::Record => match self.detail.as_ref().and_then(|detail| detail.record) {
-                Some(at) => self.go(Step::Record(at)),
-                None => Some("it has no record: select something inside it".to_owned()),
+                Some(at) => return self.go(Target::Record(at)),
+                None => return Some("it has no record: select something inside it".to_owned()),
             },
-            Command::Details if self.focus == Focus::Detail && self.page == Page::Facts => {
-                self.close_details();
-                None
-            }
-            _ => {
-                let page = match command {
-                    Command::Bytes => Page::Bytes,
-                    Command::History => Page::History,
-                    _ => Page::Facts,
-                };
-                let is_seen = self.page == page && self.focus == Focus::Detail;
-                self.page = if is_seen { Page::Facts } else { page };
-                self.go(Step::Detail)
-            }
+            Command::Bytes => Section::Bytes,
+            Command::History => Section::History,
+            Command::All => Section::AllFields,
+            _ => Section::Summary,
+        };
+        match (self.section == section && self.details_open, section) {
+            (true, Section::Summary) => self.close_details(),
+            (true, _) => self.section = Section::Summary,
+            (false, _) => (self.section, self.details_open, self.focus) = (section, true, Focus::Detail),
         }
+        None
+    }
+
+    /// What Enter does now.
+    pub(super) fn open_label(&self) -> &'static str {
+        self.view().filter(|_| self.focus == Focus::View).map_or("open", View::open_label)
     }
 
     /// The commands available now, most useful first, except movement.
     pub(super) fn offers(&self) -> Vec<Command> {
-        let Some(view) = self.view() else {
+        let (Some(screen), Some(view)) = (self.screen(), self.view()) else {
             return Vec::new();
         };
-        let mut offers = Vec::new();
-        if self.time.is_shown && !self.time.here.is_end {
-            offers.push(Command::Present);
-        }
-        let details = [Command::Details, Command::Related, Command::History, Command::Record, Command::Bytes];
+        let is_object = self.detail.as_ref().is_some_and(|detail| detail.record.is_some());
+        let mut offers = vec![Command::Open];
         if self.focus == Focus::Detail {
-            offers.extend(details.into_iter().skip(1));
+            offers.push(Command::Back);
+            offers.extend(is_object.then_some(Command::All));
+            offers.push(Command::CopyValue);
         } else {
-            if view.has_rows() && !view.is_output() {
-                offers.push(Command::Open);
-            }
-            if view.filter().is_some() {
-                offers.push(Command::Filter);
-            }
-            if view.shows_diagnosis() {
-                offers.push(Command::Events);
-            }
-            let own = view.offers();
-            offers.extend(self.detail.iter().flat_map(|_| details));
-            offers.extend(own);
+            offers.extend((screen.panels.len() > 1).then_some(Command::Focus(true)));
+            offers.extend(view.filter().map(|_| Command::Filter));
+            offers.extend(view.offers());
+        }
+        offers.extend((!self.time.here.is_end).then_some(Command::Present));
+        if self.is_at(ViewId::Overview) {
+            offers.extend((self.world.input.copies.len() > 1).then_some(Command::NextCopy));
+            offers.push(Command::Healthy);
         }
         if self.time.is_shown {
-            let steps = [false, true].map(|forward| Command::Step(Stride::Batch, forward));
-            offers.extend(steps.into_iter().chain([Command::Mark, Command::Diff]));
+            offers.extend([false, true].map(|forward| Command::Step(Stride::Batch, forward)));
+            offers.extend([Command::Diff, Command::Mark]);
         }
+        offers.extend((self.detail.is_some() && self.focus == Focus::View).then_some(Command::Details));
+        offers.extend([Command::History, Command::Record, Command::Bytes].into_iter().filter(|_| is_object));
         offers
     }
 
     /// The base for relative paths: the selected directory in the tree, otherwise that of the last `cd`.
-    pub(super) fn here(&self) -> Node {
+    pub(super) fn working_directory(&self) -> Node {
         let tree = self.world.tree();
-        let directory = self.directory.as_ref();
-        if let Some(path) = directory.filter(|_| self.current() != Some(ViewId::Tree))
-            && let Some(node) = tree.find(path).into_iter().next()
-        {
-            return node;
-        }
-        // If this view has no selection, use the one that opened it.
-        let views = self.trails.last().map(|trail| trail.views.iter().rev());
-        let mut views = views.into_iter().flatten();
-        match views.find_map(|view| view.chosen(&self.world)) {
-            Some(Object::Node(node)) if node.is_directory() => node,
-            Some(Object::Node(node)) => tree.parent(&node),
-            Some(Object::Record(_) | Object::About(_)) | None => Node::Root,
+        match self.selected_node().filter(|_| self.is_at(ViewId::Tree)) {
+            Some(node) if node.is_directory() => node,
+            Some(node) => tree.parent(&node),
+            None => self.directory.as_ref().and_then(|path| tree.find(path).into_iter().next()).unwrap_or(Node::Root),
         }
     }
 
-    /// The areas of a screen of a size.
     pub(super) fn layout(&self, size: (u16, u16)) -> Option<Layout> {
-        let share = self.view().map_or(Share::ALONE, View::share);
-        Layout::new(size, self.focus, share, self.is_open, self.time.is_shown)
+        let screen = self.screen()?;
+        let mut request = Request {
+            lines: screen.panels.iter().map(|view| view.height()).collect(),
+            active: screen.active,
+            is_dashboard: self.is_at(ViewId::Overview),
+            banner: self.banner.len(),
+            placement: screen.panels.first().map_or(Placement::Below, |view| view.placement()),
+            details_open: self.details_open,
+            with_time: self.time.is_shown,
+        };
+        let layout = Layout::new(size, &request)?;
+        // The focus is never on a hidden pane.
+        request.details_open = true;
+        if self.focus == Focus::Detail && layout.detail.is_empty() { Layout::new(size, &request) } else { Some(layout) }
     }
 
-    /// The command line that prints what is seen, for a shell and safe for a terminal.
-    pub(super) fn command_line(&self) -> String {
+    /// The command line that prints what is shown, quoted for a shell and safe for a terminal.
+    pub(super) fn command_line(&self, flags: &[String]) -> String {
+        let world = &self.world;
         let detail = self.detail.as_ref().filter(|_| self.focus == Focus::Detail);
-        let detail = detail.and_then(|detail| detail.command_line(&self.world));
-        let view = self.view().filter(|_| detail.is_none());
-        let words = detail.or_else(|| Some(view?.command_line(&self.world)));
-        let words = words.unwrap_or_default();
-        let command = words.first().map_or("", String::as_str);
-        let mut seen = self.world.seen();
-        // These always read the whole log.
-        if ["compare", "records"].contains(&command) {
-            seen.moment = None;
+        let mut arguments = match detail.and_then(|detail| detail.command_line(world)) {
+            Some(arguments) => arguments,
+            None if self.is_at(ViewId::Overview) => vec!["info".to_owned()],
+            None => self.view().map(|view| view.command_line(world)).unwrap_or_default(),
+        };
+        let command = arguments.first().cloned().unwrap_or_default();
+        let is_about_cluster = matches!(&*command, "info" | "audit" | "compare") && !world.input.copies.is_empty();
+        let own = [world.state.image().log().path().to_owned()];
+        let paths = if is_about_cluster { world.input.paths.as_slice() } else { &own };
+        // The kind of a list, and the old side of a diff, come before PATH.
+        let has_operand = matches!(&*command, "list" | "diff") && arguments.get(1).is_some_and(|a| !a.starts_with('-'));
+        let index = (1 + usize::from(has_operand)).min(arguments.len());
+        arguments.splice(index..index, paths.iter().map(|path| path.to_string_lossy().into_owned()));
+        if !world.here.is_end && !matches!(&*command, "diff" | "records" | "history" | "compare") {
+            arguments.extend(["--at".to_owned(), world.here.offset.to_string()]);
         }
-        let mut outside = self.world.commands.outside(&seen, &words);
-        if let Some(path) = view.and_then(View::path_before) {
-            outside.insert(outside.len().min(1), path);
-        }
-        let mut line = "kraftlens".to_owned();
-        for word in outside {
-            line.push(' ');
-            line.push_str(&shell_word(&word));
-        }
-        // There is no flag for a text filter.
-        let letters = view.and_then(View::filter).unwrap_or_default().trim();
-        if command == "records" && !letters.is_empty() {
-            line.push_str(&format!(" | grep -iF -e {}", shell_word(letters)));
+        arguments.extend_from_slice(flags);
+        arguments.extend((world.secrets == Secrets::Revealed).then(|| "--reveal".to_owned()));
+        let mut line = arguments.iter().fold("kraftlens".to_owned(), |line, word| line + " " + &shell_word(word));
+        // There is no option for a text filter.
+        let filter = self.view().and_then(View::filter).filter(|filter| !filter.is_empty() && command == "records");
+        if let Some(filter) = filter {
+            let option = if filter.negated { "-viE" } else { "-iE" };
+            line += &format!(" | grep {option} -e {}", shell_word(filter.pattern()));
         }
         line
     }
 
-    /// Gives the view its size.
-    fn settle_view(&mut self, size: (u16, u16)) {
-        let pane = self.layout(size).and_then(|layout| layout.view);
-        let inside = pane.zip(self.view()).map(|(pane, view)| beside_scrollbar(pane, view));
-        let inside = inside.map_or((0, 0), |area| (area.width.into(), area.height.into()));
-        if let Some((view, world)) = self.view_mut() {
-            view.settle(world, inside);
+    /// Collects background results, syncs the details with the selection, and fits the views to their panels.
+    pub(super) fn update(&mut self, size: (u16, u16)) {
+        while let Some(health) = take_result(&mut self.diagnosis) {
+            self.world.health = Some(Arc::new(health));
+            self.world.revision += 1;
+            self.start_diagnosis();
+        }
+        // The verdict comes first, and only the screens that show events pay for them.
+        let shows_events = match self.current() {
+            Some(ViewId::Overview) => self.world.health.is_some(),
+            current => current == Some(ViewId::Timeline),
+        };
+        if shows_events
+            && self.history.is_none()
+            && (std::mem::take(&mut self.history_is_stale) || self.world.events.is_none())
+        {
+            let world = self.world.clone();
+            self.history = Some(self.world.work.start(move |watch| EventLog::read(&world, watch)));
+        }
+        if let Some(events) = take_result(&mut self.history) {
+            self.world.events = Some(Arc::new(events));
+            self.world.revision += 1;
+        }
+        let width = usize::from(size.0).saturating_sub(2);
+        let banner = overview::banner(self.current(), &self.world).lines(Some(width));
+        self.banner = banner.iter().flat_map(|line| fold(line, width)).collect();
+        // Rows that arrive, and details that close, change the layout.
+        for _ in 0..3 {
+            let layout = self.layout(size);
+            self.update_views(layout.as_ref());
+            if self.layout(size) == layout {
+                break;
+            }
+        }
+        let area = self.layout(size).map(|layout| layout.detail).filter(|area| !area.is_empty());
+        if let (Some(detail), Some(area)) = (&mut self.detail, area) {
+            detail.update(self.section, self.focus == Focus::Detail, &self.world, content_size(area));
         }
     }
 
-    /// Syncs the details with the selection, and clamps cursors and scroll positions.
-    pub(super) fn settle(&mut self, size: (u16, u16)) {
-        if self.is_judging()
-            && let Some(judged) = answer(&mut self.judging)
-        {
-            let judged = Arc::new(judged);
-            self.world.judged = Some(Arc::clone(&judged));
-            let log = Arc::clone(self.world.state.image().log());
-            // A large state is shown first and audited after that.
-            if !judged.is_audited && !self.time.is_shown {
-                self.judge(true);
-            } else if judged.has_problems() && crate::audit::Effort::First.takes(&log) {
-                // The search is dozens of audits, too much for a hint about a large state.
-                self.looking_back = Some(self.world.work.start(move |watch| judged.looking_back(&log, watch)));
-            }
+    fn update_views(&mut self, layout: Option<&Layout>) {
+        let Some((screen, world)) = self.screen_mut() else { return };
+        for (index, view) in screen.panels.iter_mut().enumerate() {
+            let area = layout.and_then(|layout| layout.panels.get(index));
+            view.update(world, area.copied().map_or((0, 0), content_size));
         }
-        if let Some(judged) = answer(&mut self.looking_back) {
-            self.world.judged = Some(Arc::new(judged));
+        let selected = self.view().and_then(|view| view.selected(&self.world));
+        if selected.as_ref() != self.detail.as_ref().map(|detail| &detail.object) {
+            self.detail = selected.map(|object| Detail::new(object, &self.world));
         }
-        self.settle_view(size);
-        let chosen = self.view().and_then(|view| view.chosen(&self.world));
-        match chosen {
-            None => self.detail = None,
-            Some(object) if self.detail.as_ref().is_none_or(|d| d.object != object) => {
-                self.detail = Some(Detail::of(object, &self.world));
-            }
-            Some(_) => {}
-        }
-        if self.detail.is_none() && self.focus == Focus::Detail {
-            self.focus = Focus::View;
-            // On a narrow screen it was not there until now.
-            self.settle_view(size);
-        }
-        // The selection may have changed the layout.
-        let area = self.layout(size).and_then(|layout| layout.detail);
-        if let (Some(detail), Some(area)) = (&mut self.detail, area) {
-            let size = (area.width.into(), area.height.into());
-            detail.settle(self.page, &self.world, size);
+        if self.detail.is_none() && self.view().is_some_and(View::has_rows) {
+            self.close_details();
         }
     }
 }
 
-fn open(id: ViewId, world: &World) -> Vec<Box<dyn View>> {
-    let entry = id.entry().or(VIEWS.first());
-    entry.map(|entry| (entry.open)(world)).into_iter().collect()
+/// The columns and lines inside a panel.
+pub(super) fn content_size(panel: Rect) -> (usize, usize) {
+    let area = inside(panel);
+    (area.width.into(), area.height.into())
 }

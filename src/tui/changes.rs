@@ -7,7 +7,6 @@ use crate::page::{action_words, field_rows};
 use crate::source::RecordRef;
 use crate::text::escape;
 use crate::tree::Secrets;
-use std::sync::Arc;
 
 #[derive(Clone, Debug)]
 pub(super) struct ChangedObject {
@@ -100,16 +99,3 @@ impl ChangedObject {
         facts
     }
 }
-
-/// Details of something that is not a tree node.
-#[derive(Clone, Debug, PartialEq)]
-pub(super) struct About {
-    /// Where it is found, raw.
-    pub(super) path: String,
-    /// The record that made it so, one of the state on the screen.
-    pub(super) record: Option<RecordRef>,
-    pub(super) facts: Fields,
-}
-
-/// Shared, because views are asked for it after every key.
-pub(super) type SharedAbout = Arc<About>;

@@ -1,186 +1,155 @@
-//! Runs a line typed at `:`: a time, a view, a node, another path, or a command.
+//! Runs a line typed at `:`: a time, a view, a node, another path, or a command of kafka-metadata-shell.
 
 use super::browser::Browser;
-use super::goto;
+use super::goto::{self, Completion};
+use super::keys::Command;
 use super::time::Move;
-use super::views::diff::{Against, DiffView};
-use super::views::output::OutputView;
-use super::views::{Step, View, ViewId};
-use super::world::World;
-use crate::log::{Log, metadata_folders};
-use crate::model::Query;
-use crate::text::{escape, parse_when};
+use super::views::table::TableView;
+use super::views::{Target, ViewId, diff, paths};
+use crate::model::Kind;
+use crate::text::{TypedTime, escape};
 use std::path::PathBuf;
 
-/// The commands that quit, including vi's.
-const LEAVE: [&str; 4] = ["q", "q!", "quit", "exit"];
+/// The commands that take an argument.
+pub(super) const COMMANDS: [&str; 8] = ["cat", "cd", "diff", "find", "history", "list", "ls", "open"];
 
 /// Where a line led.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Led {
+pub(super) enum Outcome {
     /// Done, with an optional status message.
-    There(Option<String>),
+    Done(Option<String>),
     /// Failed, with an escaped reason; the line stays editable.
-    Nowhere(String),
-    /// To another path on the disk.
-    Elsewhere(PathBuf),
-    /// Out of the browser.
-    Out,
-}
-
-/// A line with what Tab found for it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Completed {
-    /// The unambiguous completion; None if nothing matches.
-    pub(super) line: Option<String>,
-    /// The candidates or an error, escaped.
-    pub(super) hint: Option<String>,
+    Failed(String),
+    /// Another path on the disk is to be read.
+    Open(PathBuf),
+    Quit,
 }
 
 impl Browser {
-    /// Runs a line.
-    pub(super) fn execute(&mut self, line: &str) -> Led {
+    pub(super) fn execute(&mut self, line: &str) -> Outcome {
         let line = line.trim();
-        if let Some(moment) = line.strip_prefix('@') {
-            return self.set_out(moment);
-        }
-        if LEAVE.contains(&line) {
-            return Led::Out;
-        }
-        let here = self.here();
-        let folder = self.world.tree().path(&here);
-        let mut words = self.world.commands.words(line, &folder);
-        if words == ["compare"] {
-            words.extend(self.beside());
-        }
-        if let Some(view) = against_paths(&words, &self.world) {
-            return Led::There(self.go(Step::Into(view)));
-        }
-        if let Some(view) = ViewId::named(line) {
-            self.show(view);
-            return Led::There(None);
-        }
-        let (name, arguments) = match words.split_first() {
-            Some((name, arguments)) => (name.as_str(), arguments),
-            None => ("", [].as_slice()),
+        let (name, argument) = line.split_once(' ').map_or((line, ""), |(name, rest)| (name, unquote(rest.trim())));
+        let base = self.working_directory();
+        let tree = self.world.tree();
+        let message = match (name, argument) {
+            ("q" | "q!" | "quit" | "exit", "") => return Outcome::Quit,
+            _ if line.starts_with('@') => return self.travel_to(line.trim_start_matches('@')),
+            ("pwd", "") => Some(escape(&tree.path(&base)).into_owned()),
+            ("cd" | "ls" | "cat" | "find", _) => return self.navigate(name, argument),
+            ("open", "") => return Outcome::Failed("open needs a directory, file or archive".to_owned()),
+            ("open", path) => return Outcome::Open(path.into()),
+            ("info", "") => self.go(Target::View(ViewId::Overview)),
+            ("audit" | "verify", "") => self.go(Target::View(ViewId::Problems)),
+            ("compare", "") => self.go(Target::View(ViewId::Copies)),
+            ("preflight", _) => self.go(Target::View(ViewId::Features)),
+            ("diff", "") => self.go(Target::View(ViewId::Changes)),
+            ("diff", path) => {
+                self.push(diff::open_against(path.into(), &self.world));
+                None
+            }
+            ("history", text) => {
+                self.show(ViewId::Timeline);
+                self.view_mut().and_then(|(view, world)| {
+                    view.set_filter(text, world);
+                    None
+                })
+            }
+            ("list", kind) => match Kind::named(kind) {
+                Some(kind) => return self.open_table(kind),
+                None => return Outcome::Failed("list needs a kind and no options; / filters the table".to_owned()),
+            },
+            _ => match (ViewId::named(line), Kind::named(line), goto::find(&tree, &base, line)) {
+                (Some(id), ..) => self.go(Target::View(id)),
+                (_, Some(kind), _) => return self.open_table(kind),
+                (.., Ok(node)) => self.go(Target::Node(node)),
+                _ if is_moment(line) => return self.travel_to(line),
+                (.., Err(why)) => return Outcome::Failed(why + "; if it was deleted, `history NAME` shows when"),
+            },
         };
-        match (name, arguments) {
-            ("pwd", []) => return Led::There(Some(escape(&folder).into_owned())),
-            ("history", []) => {
-                let chosen = self.chosen_node().map(|node| self.world.tree().path(&node));
-                return Led::There(self.run(words.into_iter().chain(chosen).collect()));
-            }
-            ("open", [path]) => return Led::Elsewhere(PathBuf::from(path)),
-            ("open", _) => {
-                let words = "open needs a directory, file or archive; Tab completes the path";
-                return Led::Nowhere(words.to_owned());
-            }
-            ("cd", _) => {}
-            _ if self.world.commands.has(name) => return Led::There(self.run(words)),
+        Outcome::Done(message)
+    }
+
+    fn open_table(&mut self, kind: Kind) -> Outcome {
+        self.push(TableView::open(kind, &self.world));
+        Outcome::Done(None)
+    }
+
+    /// Runs `cd`, `ls`, `cat` or `find` in the tree.
+    fn navigate(&mut self, command: &str, path: &str) -> Outcome {
+        let path = match (command, path) {
+            ("cd", "") | (_, "~") => "/",
+            (_, "") => ".",
+            _ => path,
+        };
+        let (tree, base) = (self.world.tree(), self.working_directory());
+        let (first, others) = match goto::find(&tree, &base, path) {
+            Ok(node) => (node, goto::find_all(&tree, &base, path)),
+            Err(why) => return Outcome::Failed(why),
+        };
+        // A pattern can match many nodes, which the tree cannot show at once.
+        if command == "find" || command != "cd" && others.len() > 1 {
+            self.push(paths::open(format!("{command} {path}"), others, command == "find", &self.world));
+            return Outcome::Done(None);
+        }
+        let message = self.reveal(&first);
+        match command {
+            "cat" => drop(self.go(Target::Details)),
+            _ if first.is_directory() => drop(self.view_mut().map(|(view, world)| view.act(Command::Expand, world, 1))),
             _ => {}
         }
-        let path = match name {
-            "cd" => match arguments.first().map(String::as_str) {
-                None | Some("~") => "/",
-                Some(path) => path,
-            },
-            _ => line,
-        };
-        match goto::find(&self.world.tree(), &here, path) {
-            Ok(node) => {
-                if name != "cd" {
-                    return Led::There(self.go(Step::Visit(node)));
-                }
-                let said = self.reveal(&node);
-                let path = self.world.tree().path(&self.here());
-                self.directory = Some(path).filter(|path| path != "/");
-                Led::There(said)
+        if command == "cd" {
+            self.directory = Some(self.world.tree().path(&self.working_directory()));
+        }
+        Outcome::Done(message)
+    }
+
+    fn travel_to(&mut self, moment: &str) -> Outcome {
+        self.travel(if moment == "last-healthy" { Move::Healthy } else { Move::To(moment.to_owned()) });
+        Outcome::Done(None)
+    }
+
+    /// Completes a line as far as it is unambiguous. None if nothing matches.
+    pub(super) fn complete(&self, line: &str) -> Option<Completion> {
+        let (tree, base) = (self.world.tree(), self.working_directory());
+        let whole = |text: String| Completion { text, candidates: None };
+        let line = line.trim_start();
+        match line.split_once(' ') {
+            Some((command @ ("cd" | "ls" | "cat" | "find"), path)) => {
+                let found = goto::complete(&tree, &base, path)?;
+                Some(Completion { text: format!("{command} {}", found.text), ..found })
             }
-            Err(_) if self.is_moment(line) => self.set_out(line),
-            Err(_) if matches!(line.parse(), Ok(Query::Acls(..))) => {
-                Led::There(self.run(vec!["list".to_owned(), line.to_owned()]))
+            Some(("list", start)) => {
+                let kinds = Kind::ALL.iter().map(|kind| kind.plural());
+                complete_word(kinds, start).map(|found| Completion { text: format!("list {}", found.text), ..found })
             }
-            Err(why) => Led::Nowhere(why + "; if it was deleted, `history NAME` shows when"),
-        }
-    }
-
-    /// Whether a line is an offset or a time, or a range.
-    fn is_moment(&self, line: &str) -> bool {
-        let time = self.time.here.time.unwrap_or_default();
-        let known = ["start", "end", "last-healthy"];
-        line.split("..")
-            .all(|part| known.contains(&part) || part.parse::<u64>().is_ok() || parse_when(part, time, time).is_ok())
-    }
-
-    /// The copies of other nodes beside the one that is browsed.
-    fn beside(&self) -> Vec<String> {
-        let log: &Log = self.world.state.image().log();
-        let own = log.folder().unwrap_or(log.path());
-        let own = own.canonicalize().unwrap_or_else(|_| own.to_owned());
-        // NODE/LOG-DIR/__cluster_metadata-0 at most.
-        let above = own.ancestors().skip(1).take(3);
-        let found = above.map(|above| metadata_folders(above, &self.world.options).unwrap_or_default().folders);
-        let several = found.into_iter().find(|folders| folders.len() > 1).unwrap_or_default();
-        let is_other = |folder: &&PathBuf| folder.canonicalize().ok().as_deref() != Some(&own);
-        several.iter().filter(is_other).map(|folder| folder.to_string_lossy().into_owned()).collect()
-    }
-
-    fn set_out(&mut self, moment: &str) -> Led {
-        let work = self.world.work.clone();
-        let to = if moment == "last-healthy" { Move::Healthy } else { Move::To(moment.to_owned()) };
-        self.time.go(to, &work);
-        Led::There(None)
-    }
-
-    /// Shows what a command prints, in place of what the one before it printed.
-    pub(super) fn run(&mut self, words: Vec<String>) -> Option<String> {
-        let output = Box::new(OutputView::new(words, &self.world));
-        let again = self.view().is_some_and(View::is_output);
-        self.go(match again {
-            true => Step::Instead(output),
-            false => Step::Into(output),
-        })
-    }
-
-    /// Completes a line as far as it is unambiguous.
-    pub(super) fn complete(&self, line: &str) -> Completed {
-        if let Some(view) = ViewId::named(line.trim()).and_then(ViewId::entry) {
-            return Completed { line: Some(view.name.to_lowercase()), hint: None };
-        }
-        let here = self.here();
-        let tree = self.world.tree();
-        let path = goto::complete(&tree, &here, line);
-        if let Some(done) = path.filter(|_| !line.trim_start().contains(' ')) {
-            return Completed { line: Some(done.path), hint: choices(&done.names) };
-        }
-        let commands = &self.world.commands;
-        let found = commands.complete(&self.world.seen(), &tree.path(&here), line);
-        match goto::continued(line, &found) {
-            Some((longer, names)) => Completed { line: Some(longer), hint: choices(&names) },
-            None => Completed { line: None, hint: Some("no match".to_owned()) },
+            _ => {
+                let view = ViewId::named(line).and_then(ViewId::entry).map(|entry| whole(entry.name.to_lowercase()));
+                view.or_else(|| goto::complete(&tree, &base, line))
+                    .or_else(|| complete_word(COMMANDS.into_iter(), line))
+            }
         }
     }
 }
 
-/// `diff PATH`: another state and this one. With flags it is a command.
-fn against_paths(words: &[String], world: &World) -> Option<Box<dyn View>> {
-    let (command, paths) = words.split_first()?;
-    if paths.is_empty() || paths.iter().any(|path| path.starts_with('-')) {
-        return None;
-    }
-    match (command.as_str(), paths) {
-        ("diff", [path]) => Some(Box::new(DiffView::against(Against::Path(PathBuf::from(path)), world))),
-        _ => None,
+fn complete_word<'a>(words: impl Iterator<Item = &'a str>, start: &str) -> Option<Completion> {
+    match words.filter(|word| word.starts_with(start)).collect::<Vec<_>>().as_slice() {
+        [] => None,
+        [word] => Some(Completion { text: format!("{word} "), candidates: None }),
+        several => Some(Completion { text: start.to_owned(), candidates: Some(several.join("  ")) }),
     }
 }
 
-/// Formats some completion candidates.
-fn choices(names: &[String]) -> Option<String> {
-    let first = names.iter().take(20).map(|name| escape(name));
-    let first: Vec<_> = first.collect();
-    match names.len() {
-        0 => None,
-        n if n <= first.len() => Some(first.join("  ")),
-        n => Some(format!("{n} names: {}  …", first.join("  "))),
-    }
+/// Removes single quotes, which a shell would need around a pattern. Double quotes belong to tree paths.
+fn unquote(text: &str) -> &str {
+    text.strip_prefix('\'').and_then(|text| text.strip_suffix('\'')).unwrap_or(text)
+}
+
+/// Whether a line is an offset or a time, or a range of them that may be open at the end.
+fn is_moment(line: &str) -> bool {
+    let is_one = |text: &str| {
+        matches!(text, "start" | "end" | "last-healthy")
+            || text.parse::<u64>().is_ok()
+            || text.parse::<TypedTime>().is_ok()
+    };
+    line.trim_end_matches("..").split("..").all(is_one)
 }

@@ -3,10 +3,11 @@
 //! Topics are matched by name, and a number after one leads to a partition: `ord 3`. All else is matched
 //! by its path, which says what it is. `offset 163`, or the number alone, leads to that record of the log.
 
+use super::command::COMMANDS;
 use super::list::List;
 use super::views::records::record_at;
-use super::views::{Entry, Object, ViewId};
-use super::work::{Task, Watch, answer};
+use super::views::{Entry, Target, ViewId};
+use super::work::{Task, Watch, take_result};
 use super::world::World;
 use crate::ids::{Offset, Uuid};
 use crate::model::{Kind, TopicNames};
@@ -26,20 +27,14 @@ const SHOWN: usize = 8;
 /// Topics that one core looks at before it reports.
 const CHUNK: usize = 4096;
 
-#[derive(Clone, Debug)]
-pub(super) enum Found {
-    View(ViewId),
-    Object(Object),
-}
-
 #[derive(Debug, Default)]
 pub(super) struct Finder {
     text: String,
-    found: Vec<Found>,
+    found: Vec<Target>,
     task: Option<Task<Vec<Node>>>,
     pub(super) list: List,
     /// Whether one of them was selected by a key.
-    pub(super) is_chosen: bool,
+    pub(super) is_selected: bool,
 }
 
 impl Finder {
@@ -47,9 +42,9 @@ impl Finder {
     pub(super) fn search(&mut self, text: &str, world: &World) {
         let text = text.trim();
         *self = Self { text: text.to_owned(), ..Self::default() };
-        self.found = ViewId::beginning(text).map(|entry: &Entry| Found::View(entry.id)).collect();
+        self.found = ViewId::beginning(text).map(|entry: &Entry| Target::View(entry.id)).collect();
         let command = text.split(' ').next().unwrap_or_default();
-        if text.is_empty() || text.starts_with(['/', '@']) || world.commands.has(command) {
+        if text.is_empty() || text.starts_with(['/', '@']) || COMMANDS.contains(&command) && text.contains(' ') {
             return;
         }
         let (state, secrets, text) = (world.state.clone(), world.secrets, text.to_owned());
@@ -64,26 +59,26 @@ impl Finder {
     }
 
     /// The selected one; the first, where none was selected by a key.
-    pub(super) fn chosen(&self) -> Option<&Found> {
+    pub(super) fn selected(&self) -> Option<&Target> {
         self.found.get(self.list.cursor())
     }
 
     /// Selects another one. Returns whether there are any.
-    pub(super) fn choose(&mut self, by: isize) -> bool {
-        match (self.found.is_empty(), self.is_chosen) {
+    pub(super) fn select(&mut self, by: isize) -> bool {
+        match (self.found.is_empty(), self.is_selected) {
             (true, _) => return false,
             (false, true) => self.list.step(by),
-            (false, false) => self.list.choose(if by < 0 { usize::MAX } else { 0 }),
+            (false, false) => self.list.select(if by < 0 { usize::MAX } else { 0 }),
         }
-        self.is_chosen = true;
+        self.is_selected = true;
         true
     }
 
     /// Collects the results. A record offset comes first if `offset` was typed, otherwise after the best match.
-    pub(super) fn settle(&mut self, world: &World) {
-        if let Some(found) = answer(&mut self.task) {
+    pub(super) fn update(&mut self, world: &World) {
+        if let Some(found) = take_result(&mut self.task) {
             let views = self.found.len();
-            let nodes = found.into_iter().map(|node| Found::Object(Object::Node(world.familiar(node))));
+            let nodes = found.into_iter().map(|node| Target::Node(world.by_name(node)));
             self.found.extend(nodes);
             let said = self.text.strip_prefix("offset ").map(str::trim_start);
             let log = world.state.image().log();
@@ -91,31 +86,31 @@ impl Finder {
                 && let Some(at) = record_at(log, Offset(offset))
             {
                 let place = if said.is_some() { views } else { self.found.len().min(views.saturating_add(1)) };
-                self.found.insert(place, Found::Object(Object::Record(at)));
+                self.found.insert(place, Target::Record(at));
             }
         }
-        self.list.settle(self.found.len(), SHOWN);
+        self.list.fit(self.found.len(), SHOWN);
     }
 
     /// The visible results as escaped name and description, and the selected index.
     pub(super) fn lines(&self, world: &World) -> (Vec<(String, String)>, Option<usize>) {
         let tree = world.tree();
-        let line = |found: &Found| match found {
-            Found::View(id) => {
+        let line = |found: &Target| match found {
+            Target::View(id) => {
                 let entry = id.entry();
                 let name = entry.map_or("", |entry| entry.name);
                 (name.to_lowercase(), entry.map_or("", |entry| entry.about).to_owned())
             }
-            Found::Object(Object::Node(node)) => {
+            Target::Node(node) => {
                 let path = tree.path(node);
                 let path = path.strip_prefix("/image").unwrap_or(&path);
                 (escape(path).into_owned(), escape(&tree.note(node).words).into_owned())
             }
-            Found::Object(Object::Record(at)) => describe(*at, world),
-            Found::Object(Object::About(_)) => Default::default(),
+            Target::Record(at) => describe(*at, world),
+            _ => Default::default(),
         };
         let lines = self.found.iter().skip(self.list.top()).take(SHOWN).map(line).collect();
-        (lines, self.is_chosen.then(|| self.list.cursor().saturating_sub(self.list.top())))
+        (lines, self.is_selected.then(|| self.list.cursor().saturating_sub(self.list.top())))
     }
 }
 

@@ -4,6 +4,7 @@ use super::views::{TABS, VIEWS, ViewId};
 use crate::image::Stride;
 use crate::text::named;
 use std::fmt;
+use tui_input::InputRequest;
 
 /// A key as the browser knows it, whatever terminal it came from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,7 +70,6 @@ pub(super) enum Command {
     Right,
     Open,
     Details,
-    Related,
     History,
     Record,
     Bytes,
@@ -88,8 +88,14 @@ pub(super) enum Command {
     Healthy,
     /// To the end of the log.
     Present,
-    /// What happened to the cluster.
-    Events,
+    /// Zooms the timeline in or out.
+    Zoom(bool),
+    /// Unfolds or folds an event.
+    Unfold,
+    /// Lists a directory of the tree. It has no key: `cd` and `ls` send it.
+    Expand,
+    /// Opens the next node's copy of the metadata.
+    NextCopy,
     /// Sets the mark that other moments are compared with.
     Mark,
     Diff,
@@ -98,7 +104,8 @@ pub(super) enum Command {
     /// To a view of the registry.
     Show(ViewId),
     GoTo,
-    SwitchFocus,
+    /// To the next or previous panel.
+    Focus(bool),
     Back,
     /// Closes what is on top, the browser last.
     Close,
@@ -112,14 +119,7 @@ pub(super) enum Command {
     Accept,
     Cancel,
     Complete,
-    Erase,
-    EraseForward,
-    EraseWord,
-    EraseLine,
-    CursorLeft,
-    CursorRight,
-    CursorHome,
-    CursorEnd,
+    Edit(InputRequest),
 }
 
 named! {
@@ -127,7 +127,7 @@ named! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub(super) enum Group {
         Go = "Go",
-        Chosen = "Selection",
+        Selection = "Selection",
         List = "Lists",
         Time = "Time",
         Move = "Move",
@@ -153,65 +153,69 @@ const fn bind(group: Group, keys: &'static [Key], command: Command, word: &'stat
 /// The keymap.
 pub(super) const BINDINGS: &[Binding] = {
     use Command as C;
-    use Group::{Chosen, Go, List, Move, Time, Typing};
+    use Group::{Go, List, Move, Selection, Time, Typing};
+    use InputRequest as I;
     use Key as K;
     &[
-        bind(Go, &[K::Char(':')], C::GoTo, "go to", "go to a view, a topic, 14:00, offset 12; or run a command"),
+        bind(Go, &[K::Char(':')], C::GoTo, "go to", "go to a topic, a view or a time; cd, ls, cat, find"),
+        bind(Go, &[K::Tab], C::Focus(true), "next panel", "the next panel, or the details"),
+        bind(Go, &[K::BackTab], C::Focus(false), "previous panel", "the previous panel"),
         bind(Go, &[K::Esc], C::Back, "back", "clear the filter, close the details, or go back"),
         bind(Go, &[K::Char('q')], C::Close, "quit", "close what is on top; in a main view: quit"),
         bind(Go, &[K::Char('?')], C::Help, "help", "the keys that work here; again: all keys"),
+        bind(Go, &[K::Char('C')], C::NextCopy, "next copy", "switch to the next node's copy of the metadata"),
         bind(Go, &[K::Char('R')], C::Reload, "reload", "reload the files"),
         bind(Go, &[K::Char('$')], C::ShellLine, "command line", "show the equivalent command line"),
         bind(Go, &[K::Char('S')], C::Secrets, "secrets", "show or mask secrets, if started with --reveal"),
         bind(Go, &[K::Ctrl('z')], C::Suspend, "suspend", "suspend to the shell (resume with fg)"),
         bind(Go, &[K::Ctrl('c')], C::Quit, "quit", "quit"),
-        bind(Chosen, &[K::Enter], C::Open, "open", "open: a topic's partitions, a problem's objects"),
-        bind(Chosen, &[K::Char('d')], C::Details, "details", "show all fields"),
-        bind(Chosen, &[K::Char('o')], C::Related, "related", "related objects, such as a partition's brokers"),
-        bind(Chosen, &[K::Char('H')], C::History, "history", "its history, newest first"),
-        bind(Chosen, &[K::Char('r')], C::Record, "record", "go to the record that last changed it"),
-        bind(Chosen, &[K::Char('b')], C::Bytes, "bytes", "the bytes of that record, field by field"),
-        bind(Chosen, &[K::Char('c')], C::Configs, "configs", "its effective configs, and where they are set"),
-        bind(Chosen, &[K::Char('t')], C::InTree, "tree", "show it in the tree of kafka-metadata-shell"),
-        bind(Chosen, &[K::Char('y')], C::CopyPath, "copy path", "copy its path"),
-        bind(Chosen, &[K::Char('Y')], C::CopyValue, "copy", "copy its value or details"),
-        bind(List, &[K::Char('/')], C::Filter, "filter", "filter by text, or by a condition: leader = 3"),
+        bind(Selection, &[K::Enter], C::Open, "open", "open it; on an event: go to that moment"),
+        bind(Selection, &[K::Char('d')], C::Details, "details", "its details; lines with › can be opened"),
+        bind(Selection, &[K::Char('H')], C::History, "history", "its history, newest first"),
+        bind(Selection, &[K::Char('r')], C::Record, "record", "go to the record that last changed it"),
+        bind(Selection, &[K::Char('b')], C::Bytes, "bytes", "the bytes of that record, field by field"),
+        bind(Selection, &[K::Char('c')], C::Configs, "configs", "the configs in force, and where they are set"),
+        bind(Selection, &[K::Char('t')], C::InTree, "tree", "show it in the tree of kafka-metadata-shell"),
+        bind(Selection, &[K::Char('y')], C::CopyPath, "copy path", "copy its path"),
+        bind(Selection, &[K::Char('Y')], C::CopyValue, "copy", "copy its details; inside them: the selected value"),
+        bind(List, &[K::Char('/')], C::Filter, "filter", "filter: text, !text, a|b, or a condition: leader = 3"),
         bind(List, &[K::Char('n')], C::NextHit, "next", "next match"),
         bind(List, &[K::Char('N')], C::PreviousHit, "previous", "previous match"),
         bind(List, &[K::Char('s')], C::Sort, "sort", "sort by a column; again: reverse"),
-        bind(List, &[K::Char('a')], C::All, "all", "toggle all columns, or all records"),
-        bind(Time, &[K::Char('K'), K::ShiftLeft], C::Step(Stride::Batch, false), "before", "previous event"),
-        bind(Time, &[K::Char('J'), K::ShiftRight], C::Step(Stride::Batch, true), "after", "next event"),
+        bind(List, &[K::Char('a')], C::All, "all", "show or hide the remaining rows, columns or fields"),
+        bind(List, &[K::Char(' ')], C::Unfold, "unfold", "unfold or fold an event or a directory"),
+        bind(Time, &[K::Char('D')], C::Diff, "what changed", "changes since the mark, or those of this event"),
+        bind(Time, &[K::Char('m')], C::Mark, "mark", "mark this moment, to compare with D"),
+        bind(Time, &[K::Char('K'), K::ShiftLeft], C::Step(Stride::Batch, false), "earlier", "one change back in time"),
+        bind(Time, &[K::Char('J'), K::ShiftRight], C::Step(Stride::Batch, true), "later", "one change forward in time"),
         bind(Time, &[K::Char('L')], C::Healthy, "last healthy", "go to the last healthy state"),
-        bind(Time, &[K::Char('E')], C::Present, "present", "back to the end of the log"),
-        bind(Time, &[K::Char('e')], C::Events, "events", "list the cluster's events"),
-        bind(Time, &[K::Char('m')], C::Mark, "mark", "mark this point in time, to compare with D"),
-        bind(Time, &[K::Char('D')], C::Diff, "diff", "changes since the mark, or in this event"),
+        bind(Time, &[K::Char('E')], C::Present, "end of log", "back to the end of the log"),
+        bind(Time, &[K::Char('+'), K::Char('=')], C::Zoom(true), "zoom in", "zoom into the timeline"),
+        bind(Time, &[K::Char('-')], C::Zoom(false), "out", "zoom out of the timeline"),
         bind(Time, &[K::Char('F')], C::Follow, "follow", "follow a running node's log; again: stop"),
         bind(Move, &[K::Down, K::Char('j')], C::Down, "down", "one line down"),
         bind(Move, &[K::Up, K::Char('k')], C::Up, "up", "one line up"),
-        bind(Move, &[K::PageDown, K::Ctrl('f'), K::Char(' ')], C::PageDown, "page down", "a page down"),
+        bind(Move, &[K::PageDown, K::Ctrl('f')], C::PageDown, "page down", "a page down"),
         bind(Move, &[K::PageUp, K::Ctrl('b')], C::PageUp, "page up", "a page up"),
         bind(Move, &[K::Ctrl('d')], C::HalfDown, "half down", "half a page down"),
         bind(Move, &[K::Ctrl('u')], C::HalfUp, "half up", "half a page up"),
         bind(Move, &[K::Home, K::Char('g')], C::First, "first", "to the first line"),
         bind(Move, &[K::End, K::Char('G')], C::Last, "last", "to the last line"),
-        bind(Move, &[K::Right, K::Char('l')], C::Right, "right", "scroll right; in the tree: expand"),
-        bind(Move, &[K::Left, K::Char('h')], C::Left, "left", "scroll left; in the tree: collapse"),
-        bind(Move, &[K::Tab, K::BackTab], C::SwitchFocus, "other pane", "switch between the list and the details"),
+        bind(Move, &[K::Right, K::Char('l')], C::Right, "right", "scroll right; timeline: later; tree: expand"),
+        bind(Move, &[K::Left, K::Char('h')], C::Left, "left", "scroll left; timeline: earlier; tree: collapse"),
         bind(Typing, &[K::Enter], C::Accept, "go", "apply the filter, or go there"),
         bind(Typing, &[K::Esc, K::Ctrl('c')], C::Cancel, "cancel", "cancel"),
         bind(Typing, &[K::Up], C::PreviousHit, "up", "previous match, or previous input"),
         bind(Typing, &[K::Down], C::NextHit, "down", "next match, or next input"),
-        bind(Typing, &[K::Tab], C::Complete, "complete", "complete what is typed"),
-        bind(Typing, &[K::Backspace, K::Ctrl('h')], C::Erase, "erase", "delete backwards; on an empty line: cancel"),
-        bind(Typing, &[K::Delete], C::EraseForward, "erase", "delete the character under the cursor"),
-        bind(Typing, &[K::Ctrl('w')], C::EraseWord, "erase", "delete the last word"),
-        bind(Typing, &[K::Ctrl('u')], C::EraseLine, "erase", "delete to the start of the line"),
-        bind(Typing, &[K::Left], C::CursorLeft, "left", "cursor left"),
-        bind(Typing, &[K::Right], C::CursorRight, "right", "cursor right"),
-        bind(Typing, &[K::Home, K::Ctrl('a')], C::CursorHome, "start", "to the start"),
-        bind(Typing, &[K::End, K::Ctrl('e')], C::CursorEnd, "end", "to the end"),
+        bind(Typing, &[K::Tab], C::Complete, "complete", "complete a command or a path"),
+        bind(Typing, &[K::Backspace, K::Ctrl('h')], C::Edit(I::DeletePrevChar), "", "delete; on an empty line: cancel"),
+        bind(Typing, &[K::Delete], C::Edit(I::DeleteNextChar), "", "delete the character under the cursor"),
+        bind(Typing, &[K::Ctrl('w')], C::Edit(I::DeletePrevWord), "", "delete the last word"),
+        bind(Typing, &[K::Ctrl('u')], C::Edit(I::DeleteFromStart), "", "delete to the start of the line"),
+        bind(Typing, &[K::Left], C::Edit(I::GoToPrevChar), "", "cursor left"),
+        bind(Typing, &[K::Right], C::Edit(I::GoToNextChar), "", "cursor right"),
+        bind(Typing, &[K::Home, K::Ctrl('a')], C::Edit(I::GoToStart), "", "to the start"),
+        bind(Typing, &[K::End, K::Ctrl('e')], C::Edit(I::GoToEnd), "", "to the end"),
     ]
 };
 
@@ -228,8 +232,10 @@ pub(super) fn command(is_typing: bool, key: Key) -> Option<Command> {
     if let Some(binding) = BINDINGS.iter().find(holds) {
         return Some(binding.command);
     }
-    let view = VIEWS.iter().find(|entry| !is_typing && view_key(entry.id) == Some(key));
-    view.map(|entry| Command::Show(entry.id))
+    match key {
+        Key::Char(c) if is_typing => Some(Command::Edit(InputRequest::InsertChar(c))),
+        _ => VIEWS.iter().find(|entry| view_key(entry.id) == Some(key)).map(|entry| Command::Show(entry.id)),
+    }
 }
 
 /// The line of the keymap for a command, outside of what is typed.

@@ -1,117 +1,187 @@
 //! The screen layout. Updating and drawing share it, so that paging matches what is visible.
 //!
 //! ```text
-//! header   who, when, what is wrong
-//! tabs     1 Overview 2 Topics 3 Brokers          (not on a low screen)
-//! rules    ━ topics: 12 ━━┬─ details ────────
-//! panes    view           │ details               (on a narrow screen the focused one)
-//! time     2026-01-01 00:00:03 … (once another moment was looked at; 1 line on a low screen)
-//! said     /image/topics/byName/orders, or a message
-//! keys     prompt, or the keys that work here
+//! header   which cluster, when, how many problems
+//! tabs     1 Overview  2 Timeline  3 Topics              (not on a low screen)
+//! banner   the verdict and the next step                 (if the screen has one)
+//! panels   ╭ Topics ──────────╮╭ Details ──────╮         (the details beside or below, as there is room)
+//! time     2026-01-01 00:00:03 …                         (once another moment was visited)
+//! keys     the prompt, or the keys that work here
 //! ```
 
-use super::model::Focus;
-use ratatui::layout::{Constraint, Rect};
+use ratatui::layout::{Constraint, Layout as Split, Margin, Rect};
 
-/// The smallest screen.
 pub(super) const MIN_WIDTH: u16 = 40;
-/// The smallest screen.
 pub(super) const MIN_HEIGHT: u16 = 10;
 
-const LOW_BELOW: u16 = 16;
+/// Below this height the tabs are left out, and the time bar has one line.
+const LOW: u16 = 16;
+/// The least height at which a panel is worth drawing, borders included.
+const USEFUL: u16 = 6;
+/// A panel that wants no more than this is completed before long lists grow.
+const SHORT: u16 = 14;
 
-/// From this width on the details are always visible.
-const WIDE: u16 = 140;
-
-/// How a view shares the width with the details.
+/// Where a view wants the details of its selection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Share {
-    /// Percent of the width that the view takes.
-    percent: u16,
-    /// Columns from which on both fit beside each other; none when the view needs all of them.
-    beside_from: Option<u16>,
+pub(super) enum Placement {
+    /// Beside the view from this width on, taking this percentage. On a narrower screen below, if there is room.
+    Beside { from: u16, percent: u16 },
+    /// Always below: the rows are wide, and the details explain them.
+    Below,
+    /// Below, but only on a tall screen.
+    BelowIfTall,
 }
 
-impl Share {
-    /// Of a view of names.
-    pub(super) const TREE: Self = Self { percent: 42, beside_from: Some(64) };
-    /// Of a view of wide rows.
-    pub(super) const TABLE: Self = Self { percent: 60, beside_from: Some(110) };
-    /// Of a view that is its own detail.
-    pub(super) const ALONE: Self = Self { percent: 100, beside_from: None };
+/// What a screen asks of the layout.
+#[derive(Debug)]
+pub(super) struct Request {
+    /// The lines of content in each panel.
+    pub(super) lines: Vec<usize>,
+    pub(super) active: usize,
+    /// Whether the panels are those of the overview.
+    pub(super) is_dashboard: bool,
+    pub(super) banner: usize,
+    pub(super) placement: Placement,
+    /// Whether the user opened the details.
+    pub(super) details_open: bool,
+    pub(super) with_time: bool,
 }
 
-/// The areas. Panes have no area when they are not on the screen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The areas, borders included. A panel of one line shows only its title, and an empty one is hidden.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Layout {
     pub(super) header: Rect,
-    pub(super) tabs: Option<Rect>,
-    pub(super) rules: Rect,
-    pub(super) view: Option<Rect>,
-    pub(super) divider: Option<Rect>,
-    pub(super) detail: Option<Rect>,
-    /// The time bar.
-    pub(super) time: Option<Rect>,
-    pub(super) said: Rect,
+    pub(super) tabs: Rect,
+    pub(super) banner: Rect,
+    /// All panels and the details.
+    pub(super) body: Rect,
+    pub(super) panels: Vec<Rect>,
+    pub(super) detail: Rect,
+    pub(super) time: Rect,
     pub(super) keys: Rect,
 }
 
+/// The content area of a panel.
+pub(super) fn inside(panel: Rect) -> Rect {
+    panel.inner(Margin::new(1, 1))
+}
+
 impl Layout {
-    /// The areas of a screen; none when it is too small. `is_open` is whether the user opened the details.
-    pub(super) fn new(size: (u16, u16), focus: Focus, share: Share, is_open: bool, with_time: bool) -> Option<Self> {
-        let (width, height) = size;
+    /// None if the screen is too small.
+    pub(super) fn new((width, height): (u16, u16), request: &Request) -> Option<Self> {
         if width < MIN_WIDTH || height < MIN_HEIGHT {
             return None;
         }
-        let is_low = height < LOW_BELOW;
-        let time = match (with_time, is_low) {
-            (false, _) => 0,
-            (true, true) => 1,
-            (true, false) => 2,
+        let tabs = u16::from(height >= LOW);
+        let time = if request.with_time { 1 + tabs } else { 0 };
+        let banner = if request.details_open { 0 } else { request.banner.min(usize::from(height / 5)) as u16 };
+        let body = height - 2 - tabs - time - banner;
+        let [header, tabs, banner, body, time, keys] =
+            Split::vertical([1, tabs, banner, body, time, 1].map(Constraint::Length))
+                .areas(Rect::new(0, 0, width, height));
+        let wanted: Vec<u16> = request.lines.iter().map(|lines| (*lines).clamp(1, 1000) as u16 + 2).collect();
+        let (area, detail) = place_details(body, wanted.iter().sum(), request);
+        let panels = match request.is_dashboard {
+            true => dashboard(area, &wanted, request.active),
+            false => stack(area, &wanted, request),
         };
-        let (tabs, mut y) = (u16::from(!is_low), 0u16);
-        let body = [4, tabs, time].into_iter().fold(height, u16::saturating_sub);
-        let [header, tabs, rules, body, time, said, keys] = [1, tabs, 1, body, time, 1, 1].map(|height| {
-            let area = Rect::new(0, y, width, height);
-            y = area.bottom();
-            area
-        });
-        let is_beside = share.beside_from.is_some_and(|from| width >= WIDE || is_open && width >= from);
-        let (view, divider, detail) = match focus {
-            _ if is_beside => {
-                let parts = [Constraint::Percentage(share.percent), Constraint::Length(2), Constraint::Fill(1)];
-                let [view, divider, detail] = ratatui::layout::Layout::horizontal(parts).areas(body);
-                (Some(view), Some(divider), Some(detail))
-            }
-            Focus::View => (Some(body), None, None),
-            Focus::Detail => (None, None, Some(body)),
-        };
-        Some(Self {
-            header,
-            tabs: (!is_low).then_some(tabs),
-            rules,
-            view,
-            divider,
-            detail,
-            time: with_time.then_some(time),
-            said,
-            keys,
-        })
+        Some(Self { header, tabs, banner, body, panels, detail, time, keys })
     }
+}
 
-    /// All that is below the rules and above the keys.
-    pub(super) fn panes(&self) -> Rect {
-        let top = self.rules.bottom();
-        Rect { y: top, height: self.said.bottom().saturating_sub(top), ..self.said }
-    }
+/// Divides the body between the panels, which want `wanted` lines, and the details.
+fn place_details(body: Rect, wanted: u16, request: &Request) -> (Rect, Rect) {
+    let height = body.height;
+    let panels = match request.placement {
+        _ if request.is_dashboard => height * u16::from(!request.details_open),
+        Placement::Beside { from, percent } if body.width >= from => {
+            let [panels, detail] =
+                Split::horizontal([Constraint::Fill(1), Constraint::Percentage(percent)]).areas(body);
+            return (panels, detail);
+        }
+        _ if request.details_open && height < 3 * USEFUL => 0,
+        _ if request.details_open => wanted.min((height / 4).max(USEFUL)),
+        _ if height < 2 * USEFUL => height,
+        Placement::Below => wanted.min(height - (height / 5 * 2).max(USEFUL)),
+        _ if height >= 5 * USEFUL => wanted.min(height - height / 3),
+        _ if wanted + USEFUL <= height => wanted,
+        _ => height,
+    };
+    let [panels, detail] = Split::vertical([panels, height - panels].map(Constraint::Length)).areas(body);
+    (panels, detail)
+}
 
-    /// Lines of the view; 0 while it is not on the screen.
-    pub(super) fn view_height(&self) -> usize {
-        self.view.map_or(0, |area| area.height.into())
+/// Panels one below the other. Where room is short the active one comes first, and others shrink to their title.
+fn stack(area: Rect, wanted: &[u16], request: &Request) -> Vec<Rect> {
+    let is_collapsed = |index| request.lines.get(index) == Some(&0) && index != request.active;
+    let wanted: Vec<u16> =
+        wanted.iter().enumerate().map(|(i, wanted)| if is_collapsed(i) { 1 } else { *wanted }).collect();
+    let titles = u16::from(usize::from(area.height) >= wanted.len() + usize::from(USEFUL) - 1);
+    let order = std::iter::once(request.active).chain(0..wanted.len());
+    let mut heights = share(&wanted, titles, order.collect(), area.height * 2 / 3, area.height);
+    let spare = area.height.saturating_sub(heights.iter().sum());
+    let tallest = (0..wanted.len()).rev().max_by_key(|index| wanted.get(*index));
+    if let Some(height) = tallest.and_then(|index| heights.get_mut(index)) {
+        *height += spare;
     }
+    Split::vertical(heights.into_iter().map(Constraint::Length)).split(area).to_vec()
+}
 
-    /// Lines of the details; 0 while they are not on the screen.
-    pub(super) fn detail_height(&self) -> usize {
-        self.detail.map_or(0, |area| area.height.into())
+/// The overview, whose panels are brokers, controllers, problems, cluster facts, events, topics and the strip of time.
+fn dashboard(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
+    /// A row has the index and the share of the width of each of its panels.
+    type Row = &'static [(usize, u16)];
+    // The rows from top to bottom, and the order in which they get room.
+    let (rows, priority): (&[Row], &[usize]) = match area.width {
+        100.. => (&[&[(0, 1), (1, 1)], &[(2, 3), (3, 2)], &[(4, 3), (5, 2)], &[(6, 1)]], &[1, 0, 3, 2]),
+        76.. => (&[&[(0, 1), (1, 1)], &[(2, 1)], &[(4, 1)], &[(3, 1), (5, 1)], &[(6, 1)]], &[1, 0, 4, 2, 3]),
+        _ => (&[&[(0, 1)], &[(1, 1)], &[(2, 1)], &[(3, 1)], &[(4, 1)], &[(5, 1)], &[(6, 1)]], &[2, 0, 1, 4, 6, 5, 3]),
+    };
+    let tallest = |row: &Row| row.iter().filter_map(|(panel, _)| wanted.get(*panel)).copied().max().unwrap_or(0);
+    let row_of = |index: usize| rows.iter().position(|row| row.iter().any(|(panel, _)| *panel == index));
+    let needs: Vec<u16> = rows.iter().map(tallest).collect();
+    let mut heights = share(&needs, 0, priority.to_vec(), USEFUL - 1, area.height);
+    if let Some(hidden) = row_of(active).filter(|row| heights.get(*row) == Some(&0)) {
+        heights = share(&needs, 0, [&[hidden], priority].concat(), USEFUL - 1, area.height);
     }
+    let spare = area.height.saturating_sub(heights.iter().sum());
+    let longest = (0..rows.len() - 1).filter(|row| heights.get(*row) > Some(&0)).max_by_key(|row| needs.get(*row));
+    longest.and_then(|row| heights.get_mut(row)).into_iter().for_each(|height| *height += spare);
+    let mut panels = vec![Rect::ZERO; wanted.len()];
+    for (row, area) in rows.iter().zip(Split::vertical(heights.into_iter().map(Constraint::Length)).split(area).iter())
+    {
+        let areas = Split::horizontal(row.iter().map(|(_, share)| Constraint::Fill(*share))).split(*area);
+        for ((index, _), area) in row.iter().zip(areas.iter()) {
+            panels.get_mut(*index).into_iter().for_each(|panel| *panel = *area);
+        }
+    }
+    panels
+}
+
+/// Shares lines among rows that start at `least` each. The first in `order` gets up to `first` lines, and the others a
+/// useful height if that fits. Then the short rows are completed, and the long ones grow in turn.
+fn share(wanted: &[u16], least: u16, order: Vec<usize>, first: u16, available: u16) -> Vec<u16> {
+    let mut heights = vec![least; wanted.len()];
+    let mut left = available.saturating_sub(heights.iter().sum());
+    // Grows a row to `goal(height, wanted, left)`, as far as it wants and there are lines left.
+    let mut grow = |index: usize, goal: &dyn Fn(u16, u16, u16) -> u16| {
+        let (Some(height), Some(wanted)) = (heights.get_mut(index), wanted.get(index)) else { return false };
+        let more = goal(*height, *wanted, left).min(*wanted).saturating_sub(*height).min(left);
+        (*height, left) = (*height + more, left - more);
+        more > 0
+    };
+    order.first().map(|index| grow(*index, &|_, _, _| first.max(3)));
+    for index in &order {
+        grow(*index, &|height, wanted, left| if wanted.min(USEFUL - 1) <= height + left { USEFUL - 1 } else { 0 });
+    }
+    for index in &order {
+        grow(*index, &|height, wanted, _| if height > least && wanted <= SHORT { wanted } else { 0 });
+    }
+    while order
+        .iter()
+        .filter(|index| grow(**index, &|height, _, _| if height > least { height + 1 } else { 0 }))
+        .count()
+        > 0
+    {}
+    heights
 }

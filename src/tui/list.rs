@@ -18,6 +18,10 @@ impl List {
         Self { heads, ..Self::default() }
     }
 
+    pub(super) fn set_header(&mut self, lines: usize) {
+        self.heads = lines;
+    }
+
     /// Handles a movement. Returns false for other commands.
     pub(super) fn go(&mut self, command: Command, height: usize) -> bool {
         let by = match command {
@@ -27,6 +31,11 @@ impl List {
         };
         self.step(by.unwrap_or(0));
         by.is_some()
+    }
+
+    /// The lines that fit below the header.
+    pub(super) fn page(&self, height: usize) -> usize {
+        height.saturating_sub(self.heads)
     }
 
     /// The selected line.
@@ -44,23 +53,23 @@ impl List {
     }
 
     /// Selects a line, the last one when it is beyond.
-    pub(super) fn choose(&mut self, line: usize) {
+    pub(super) fn select(&mut self, line: usize) {
         self.cursor = line.min(self.len.saturating_sub(1));
     }
 
     /// Selects a line and has the window begin with it.
     pub(super) fn begin_at(&mut self, line: usize) {
-        self.choose(line);
+        self.select(line);
         self.top = self.cursor;
     }
 
     /// Selects another line by its distance.
     pub(super) fn step(&mut self, by: isize) {
-        self.choose(self.cursor.saturating_add_signed(by));
+        self.select(self.cursor.saturating_add_signed(by));
     }
 
     /// Selects a line by its index on the screen. Returns whether there is one.
-    pub(super) fn choose_line(&mut self, line: usize) -> bool {
+    pub(super) fn select_line(&mut self, line: usize) -> bool {
         let below = line.checked_sub(self.heads);
         let line = below.map(|line| self.top.saturating_add(line));
         let inside = line.filter(|line| *line < self.len);
@@ -74,12 +83,17 @@ impl List {
         let last_top = self.len.saturating_sub(height);
         self.top = self.top.saturating_add_signed(by).min(last_top);
         let last = self.top.saturating_add(height.saturating_sub(1));
-        self.choose(self.cursor.clamp(self.top, last));
+        self.select(self.cursor.clamp(self.top, last));
     }
 
     /// Shows some lines before the first one on the screen, as far as there are any and the cursor stays.
     pub(super) fn lead_in(&mut self, lines: usize) {
         self.top = self.top.saturating_sub(lines);
+    }
+
+    /// Moves the window so that it also shows some lines after the cursor, as far as the cursor stays inside.
+    pub(super) fn look_ahead(&mut self, lines: usize, height: usize) {
+        self.top = self.top.max((self.cursor + lines + 1).saturating_sub(self.page(height))).min(self.cursor);
     }
 
     /// Adjusts for lines added or removed above, so that the view does not jump.
@@ -89,10 +103,10 @@ impl List {
     }
 
     /// Clamps the cursor and the window to a new length and height.
-    pub(super) fn settle(&mut self, len: usize, height: usize) {
+    pub(super) fn fit(&mut self, len: usize, height: usize) {
         let height = height.saturating_sub(self.heads);
         self.len = len;
-        self.choose(self.cursor);
+        self.select(self.cursor);
         if height == 0 {
             return;
         }
@@ -109,20 +123,20 @@ mod tests {
     #[test]
     fn the_cursor_stays_inside_and_the_window_follows() {
         let mut list = List::default();
-        list.settle(10, 4);
+        list.fit(10, 4);
         for (by, cursor, top) in [(3, 3, 0), (1, 4, 1), (-2, 2, 1), (isize::MAX, 9, 6)] {
             list.step(by);
-            list.settle(10, 4);
+            list.fit(10, 4);
             assert_eq!((list.cursor(), list.top()), (cursor, top), "{by}");
         }
         list.scroll(-3, 4);
         assert_eq!((list.cursor(), list.top()), (6, 3));
-        assert!(list.choose_line(1));
+        assert!(list.select_line(1));
         assert_eq!(list.cursor(), 4);
-        list.settle(2, 4);
+        list.fit(2, 4);
         assert_eq!((list.cursor(), list.top()), (1, 0));
-        assert!(!list.choose_line(2));
-        list.settle(0, 4);
+        assert!(!list.select_line(2));
+        list.fit(0, 4);
         assert_eq!((list.cursor(), list.top()), (0, 0));
     }
 }

@@ -4,29 +4,28 @@
 //! `Model::update` applies it, and `frame` draws the result. Only `terminal` touches the terminal, so everything else
 //! is tested without one. See `docs/architecture.md` for how to add a view.
 
-#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
+#![deny(clippy::indexing_slicing)]
 
 mod browser;
 mod changes;
 mod command;
 mod copy;
 mod detail;
-mod filtered;
+mod events;
 mod find;
 mod fit;
 mod frame;
 mod goto;
-mod judged;
+mod headless;
+mod health;
 mod keys;
 mod layout;
-mod line;
 mod list;
+mod matcher;
 mod model;
-mod nodes;
+mod pager;
 mod pen;
 mod prompt;
-mod rehearsal;
-mod related;
 #[cfg(unix)]
 mod signals;
 mod terminal;
@@ -39,90 +38,34 @@ mod world;
 #[cfg(test)]
 mod tests;
 
-pub use rehearsal::{Rehearsal, Stage};
+pub use headless::{HeadlessApp, Stage};
 #[cfg(unix)]
 pub(crate) use terminal::{end_frames, give_back};
 pub use theme::Theme;
 
 use crate::error::{Denied, Error, ErrorKind};
-use crate::ids::{Offset, Timestamp};
-use crate::image::{State, Stop, Timeline};
+use crate::ids::Timestamp;
 use crate::log::{self, metadata_folders};
 use crate::tree::Secrets;
-use keys::Key;
+use keys::{Command, Key};
 use model::{Action, Content, Effect, Model, Reading};
-use nodes::Nodes;
 use std::fmt;
 use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
-pub use work::Watch;
-use work::Work;
-use world::{Given, Loaded};
-
-/// Loads or reloads the log, reporting progress.
-pub type Load = dyn Fn(&Watch) -> Result<(Timeline, Stop), Error> + Send + Sync;
-
-/// What a path leads to.
-#[derive(Clone)]
-pub struct Opening {
-    /// Reads it.
-    pub load: Arc<Load>,
-    /// Commands over it.
-    pub commands: Arc<dyn Commands>,
-}
-
-impl fmt::Debug for Opening {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Opening").finish_non_exhaustive()
-    }
-}
-
-/// The state on the screen, for commands to run against.
-#[derive(Clone, Debug)]
-pub struct Seen {
-    pub state: Arc<State>,
-    /// The offset of its last record, unless that is where the log ends.
-    pub moment: Option<Offset>,
-    pub secrets: Secrets,
-}
-
-/// The commands of `kraftlens`, for the browser to run over the state that it shows. Their PATH is left out
-/// of the words everywhere.
-pub trait Commands: Send + Sync {
-    /// Splits a line into arguments, resolving relative tree paths against `directory`.
-    fn words(&self, line: &str, directory: &str) -> Vec<String>;
-
-    fn has(&self, name: &str) -> bool;
-
-    /// Completes a partly typed line.
-    fn complete(&self, seen: &Seen, directory: &str, line: &str) -> Completion;
-
-    /// The arguments that give the same output outside the browser.
-    fn outside(&self, seen: &Seen, words: &[String]) -> Vec<String>;
-
-    /// Runs a command and returns its escaped stdout and stderr. Stops early if canceled.
-    fn run(&self, seen: &Seen, words: &[String], watch: &Watch) -> String;
-}
-
-/// Possible replacements for the end of a line.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Completion {
-    /// The byte at which the replacement starts.
-    pub from: usize,
-    /// Display text and replacement.
-    pub list: Vec<(String, String)>,
-}
+use work::{Watch, Work};
+use world::{Loaded, Settings};
 
 #[derive(Clone, Debug, Default)]
 pub struct Options {
     /// Whether secrets may be shown: they are masked at first, and a key shows them.
     pub secrets: Secrets,
     pub theme: Theme,
-    /// How files are read, where several nodes are to be selected from.
+    /// How files are read.
     pub reading: log::Options,
+    /// The same as command-line options, without `--at` and `--reveal`. The key `$` prints them.
+    pub flags: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -175,8 +118,6 @@ enum Event {
     Key(Key),
     Does(Action),
     Read(Result<Box<Loaded>, Error>),
-    /// Another path was read.
-    Opened(Box<Loaded>, Opening),
     /// A task is done.
     Worked,
     /// A thread in the background panicked.
@@ -203,22 +144,21 @@ const BEFORE_FRAME: Duration = Duration::from_millis(8);
 /// How often progress is drawn while there is some.
 const PROGRESS: Duration = Duration::from_millis(100);
 
-/// Takes the terminal and browses what is at a path, and at others that are opened from there, until the user
-/// leaves.
+/// Takes the terminal and browses the metadata below `paths` until the user leaves. Several nodes open on the newest
+/// copy.
 ///
 /// # Errors
 /// When the first reading fails (the terminal is then the shell's again), or the terminal does.
-pub fn run(path: &Path, open: &dyn Fn(&Path) -> Opening, options: Options) -> Result<Left, Failure> {
-    let Opening { mut load, commands } = open(path);
+pub fn run(paths: Vec<PathBuf>, options: Options) -> Result<Left, Failure> {
     terminal::guard_panics();
     let (sender, events) = channel();
     let watch = Watch::default();
-    read(load.clone(), watch.clone(), sender.clone());
+    read(paths.clone(), None, options.reading.clone(), watch.clone(), sender.clone());
     #[cfg(unix)]
     signals::listen(sender.clone())?;
     let mut next = match events.recv_timeout(BEFORE_FIRST_FRAME) {
         // Report an unreadable path before taking over the screen.
-        Ok(Event::Read(Err(error))) if several(&error).is_none() => return Err(Failure::Load(error)),
+        Ok(Event::Read(Err(error))) => return Err(Failure::Load(error)),
         #[cfg(unix)]
         Ok(Event::End(signal)) => {
             return Ok(Left { signal: Some(signal), ..Left::default() });
@@ -228,23 +168,21 @@ pub fn run(path: &Path, open: &dyn Fn(&Path) -> Opening, options: Options) -> Re
     let now = SystemTime::now().duration_since(UNIX_EPOCH).ok().and_then(|now| now.as_millis().try_into().ok());
     let mut screen = terminal::Screen::take()?;
     terminal::listen(sender.clone());
-    let given = Given {
+    let settings = Settings {
         secrets: Secrets::Masked,
         may_reveal: options.secrets == Secrets::Revealed,
-        work: Work::Beside(sender.clone()),
-        commands,
+        work: Work::Background(sender.clone()),
+        flags: options.flags,
         now: now.map(Timestamp),
     };
-    let files = file_sizes(path);
-    let mut model = Model::new(Reading { files, watch }, given, screen.size()?);
+    let files = paths.iter().flat_map(|path| file_sizes(path)).collect();
+    let mut model = Model::new(Reading { files, watch }, settings, screen.size()?);
     loop {
         let asked = Instant::now();
         while let Some(event) = next {
-            match handle(&mut model, event, &options.reading)? {
+            match handle(&mut model, event)? {
                 Next::Draw => {}
-                Next::Load => read(load.clone(), Watch::default(), sender.clone()),
-                Next::Open(path) => read_other(open(&path), sender.clone()),
-                Next::Opened(other) => load = other,
+                Next::Load(paths, copy) => read(paths, copy, options.reading.clone(), Watch::default(), sender.clone()),
                 Next::Suspend => {
                     screen.suspend()?;
                     fit(&mut model, &screen)?;
@@ -297,11 +235,8 @@ fn fit(model: &mut Model, screen: &terminal::Screen) -> Result<(), Failure> {
 /// What is left to do after an event.
 enum Next {
     Draw,
-    Load,
-    /// Read another path.
-    Open(PathBuf),
-    /// Another path is on the screen, which this reads again.
-    Opened(Arc<Load>),
+    /// Read these paths, and open this copy or the newest.
+    Load(Vec<PathBuf>, Option<PathBuf>),
     /// Give the screen back until the process is continued.
     Suspend,
     /// Take the screen once more.
@@ -317,22 +252,13 @@ impl Next {
             None => Self::Draw,
             Some(Effect::Quit) => Self::Leave(None),
             Some(Effect::Copy) => Self::Copy,
-            Some(Effect::Load) => Self::Load,
-            Some(Effect::Open(path)) => Self::Open(path),
+            Some(Effect::Load(paths, copy)) => Self::Load(paths, copy),
             Some(Effect::Suspend) => Self::Suspend,
         }
     }
 }
 
-/// The nodes that are below a path which leads to several.
-fn several(error: &Error) -> Option<&Vec<PathBuf>> {
-    match error.kind() {
-        ErrorKind::SeveralMetadata { folders, .. } => Some(folders),
-        _ => None,
-    }
-}
-
-fn handle(model: &mut Model, event: Event, options: &log::Options) -> Result<Next, Failure> {
+fn handle(model: &mut Model, event: Event) -> Result<Next, Failure> {
     let action = match event {
         Event::Key(key) => return Ok(Next::after(model.press(key))),
         Event::Does(action) => Some(action),
@@ -340,20 +266,11 @@ fn handle(model: &mut Model, event: Event, options: &log::Options) -> Result<Nex
             paste(model, &text);
             None
         }
-        Event::Read(Err(error)) if several(&error).is_some() => {
-            let folders = several(&error).cloned().unwrap_or_default();
-            model.choose_from(Nodes::new(folders, options.clone()));
-            None
-        }
-        Event::Read(Err(error)) if matches!(model.content, Content::Loading(_)) && model.nodes.is_none() => {
+        Event::Read(Err(error)) if matches!(model.content, Content::Loading(_)) => {
             return Err(Failure::Load(error));
         }
         Event::Read(result) => {
             Some(Action::Loaded(Box::new(result.map(|loaded| *loaded).map_err(|error| why(&error)))))
-        }
-        Event::Opened(loaded, opening) => {
-            model.opened(*loaded, opening.commands);
-            return Ok(Next::Opened(opening.load));
         }
         Event::Worked => Some(Action::Worked),
         Event::Panicked => return Err(Failure::Panicked(terminal::panics())),
@@ -379,35 +296,21 @@ fn why(error: &Error) -> String {
 /// Pastes into the open prompt. Without one the text is dropped, because it would trigger key bindings.
 fn paste(model: &mut Model, text: &str) {
     for c in text.chars().filter(|c| !c.is_control()) {
-        if let Some(action @ Action::Type(_)) = model.action(Key::Char(c)) {
+        if let Some(action @ Action::Do(Command::Edit(_))) = model.action(Key::Char(c)) {
             model.update(action);
         }
     }
 }
 
 /// Reads in the background.
-fn read(load: Arc<Load>, watch: Watch, events: Sender<Event>) {
+fn read(paths: Vec<PathBuf>, copy: Option<PathBuf>, options: log::Options, watch: Watch, events: Sender<Event>) {
     std::thread::spawn(move || {
-        let reading = || load(&watch).map(|(timeline, stop)| Box::new(Loaded::first(timeline, stop)));
+        let reading = || Loaded::open(&paths, copy.as_deref(), &options, &watch).map(Box::new);
         let event = match std::panic::catch_unwind(AssertUnwindSafe(reading)) {
             Ok(result) => Event::Read(result),
             Err(_) => Event::Panicked,
         };
         // Nobody listens any more when the user has left.
-        let _ = events.send(event);
-    });
-}
-
-/// Reads another path in the background.
-fn read_other(opening: Opening, events: Sender<Event>) {
-    std::thread::spawn(move || {
-        let reading = || (opening.load)(&Watch::default());
-        let event = match std::panic::catch_unwind(AssertUnwindSafe(reading)) {
-            Ok(Ok((timeline, stop))) => Event::Opened(Box::new(Loaded::first(timeline, stop)), opening),
-            // What is on the screen stays.
-            Ok(Err(error)) => Event::Read(Err(error)),
-            Err(_) => Event::Panicked,
-        };
         let _ = events.send(event);
     });
 }

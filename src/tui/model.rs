@@ -1,34 +1,27 @@
 //! What is on the screen, and what each action does to it. Nothing here knows a terminal.
 
-use super::Commands;
-use super::browser::Browser;
+use super::browser::{Browser, content_size};
 use super::copy;
-use super::detail::Detail;
 use super::find::Finder;
-use super::frame::{header, help};
+use super::frame::{footer, header, help, time};
 use super::keys::{self, Command, Key, moved};
-use super::layout::Layout;
-use super::line::LineEditor;
+use super::layout::{Layout, inside};
 use super::list::List;
-use super::nodes::Nodes;
-use super::related::related;
 use super::time::{Move, TimeBar};
 use super::views::{Step, View, ViewId};
 use super::work::Watch;
-use super::world::{Given, Loaded, World};
+use super::world::{Loaded, Settings, World};
 use crate::text::escape;
-use crate::tree::{Node, Secrets};
-use ratatui::layout::Position;
+use crate::tree::Secrets;
+use ratatui::layout::{Position, Rect};
 use std::path::PathBuf;
-use std::sync::Arc;
+use tui_input::Input;
 
 /// What happens.
 #[derive(Debug)]
 pub(super) enum Action {
     /// A key that is bound.
     Do(Command),
-    /// A character for the prompt.
-    Type(char),
     /// The mouse chose a place.
     Click {
         column: u16,
@@ -51,10 +44,8 @@ pub(super) enum Action {
 pub(super) enum Effect {
     /// Leave.
     Quit,
-    /// Read the files in the background.
-    Load,
-    /// Read another path in the background.
-    Open(PathBuf),
+    /// Read these paths in the background, and open this copy or the newest.
+    Load(Vec<PathBuf>, Option<PathBuf>),
     /// Give the terminal back until the process is continued.
     Suspend,
     /// Put the last text of [`Model::copied`] on the clipboard.
@@ -69,16 +60,16 @@ pub(super) enum Focus {
 }
 
 /// What keys act on.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(super) enum Mode {
     Panes,
     /// The filter of the view is being typed.
     Filter {
-        line: LineEditor,
+        line: Input,
     },
     /// A place to go to, or a command, is being typed.
     GoTo {
-        line: LineEditor,
+        line: Input,
         /// What may be typed, what Tab found, or what is wrong, escaped.
         hint: Option<String>,
         /// The position in the input history.
@@ -89,26 +80,11 @@ pub(super) enum Mode {
         top: usize,
         all: bool,
     },
-    /// One of several things is being selected.
-    Menu(Menu),
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Menu {
-    pub(super) title: &'static str,
-    /// What they are called, escaped.
-    pub(super) names: Vec<String>,
-    pub(super) list: List,
-    /// The nodes that they lead to; none for columns to sort by.
-    nodes: Vec<Node>,
-}
-
-impl Menu {
-    fn new(title: &'static str, names: Vec<String>, nodes: Vec<Node>) -> Self {
-        let mut list = List::default();
-        list.settle(names.len(), 0);
-        Self { title, names, list, nodes }
-    }
+    /// The column to sort by is being selected.
+    Sort {
+        columns: Vec<String>,
+        list: List,
+    },
 }
 
 /// What is being read.
@@ -137,12 +113,9 @@ pub(super) struct Model {
     pub(super) message: Option<String>,
     /// Columns and rows.
     pub(super) size: (u16, u16),
-    given: Given,
+    pub(super) settings: Settings,
     /// Whether files are read while others are on the screen.
     pub(super) reloading: bool,
-    /// The nodes that were found below a path, and whether one of them is being selected.
-    pub(super) nodes: Option<Nodes>,
-    pub(super) is_choosing: bool,
     /// What is found for a line at `:`.
     pub(super) finder: Finder,
     /// What was copied, escaped.
@@ -158,30 +131,19 @@ const EARLY: usize = 256;
 
 impl Model {
     /// A model that waits for its state.
-    pub(super) fn new(reading: Reading, given: Given, size: (u16, u16)) -> Self {
+    pub(super) fn new(reading: Reading, settings: Settings, size: (u16, u16)) -> Self {
         Self {
             content: Content::Loading(reading),
             mode: Mode::Panes,
             message: None,
             size,
-            given,
+            settings,
             reloading: false,
-            nodes: None,
-            is_choosing: false,
             finder: Finder::default(),
             copied: Vec::new(),
             lines: Vec::new(),
             early: Vec::new(),
         }
-    }
-
-    /// Shows the table of nodes.
-    pub(super) fn choose_from(&mut self, nodes: Nodes) {
-        self.nodes = Some(nodes);
-        self.is_choosing = true;
-        self.reloading = false;
-        self.message = None;
-        self.settle();
     }
 
     /// Handles a key, or queues it until the data is loaded.
@@ -192,11 +154,10 @@ impl Model {
             _ => None,
         };
         let is_early = match &self.mode {
-            Mode::Help { .. } | Mode::Menu(_) => false,
-            _ if self.is_choosing => false,
+            Mode::Help { .. } | Mode::Sort { .. } => false,
             _ if !self.early.is_empty() => true,
             Mode::Panes => {
-                let is_for_here = matches!(command, Some(Command::Mark | Command::ShellLine));
+                let is_for_here = matches!(command, Some(Command::Mark | Command::Diff | Command::ShellLine));
                 !matches!(self.content, Content::Ready(_))
                     || !self.has_rows() && command.is_some_and(is_about_rows)
                     || self.is_moving() && is_for_here
@@ -237,11 +198,7 @@ impl Model {
     /// What a key means now.
     pub(super) fn action(&self, key: Key) -> Option<Action> {
         let is_typing = matches!(self.mode, Mode::Filter { .. } | Mode::GoTo { .. });
-        match (keys::command(is_typing, key), key) {
-            (Some(command), _) => Some(Action::Do(command)),
-            (None, Key::Char(c)) if is_typing => Some(Action::Type(c)),
-            _ => None,
-        }
+        keys::command(is_typing, key).map(Action::Do)
     }
 
     /// The areas of the screen; none when it is too small or nothing is read yet.
@@ -254,18 +211,8 @@ impl Model {
 
     /// Whether something on the screen waits for a background task.
     pub(super) fn is_busy(&self) -> bool {
-        if self.is_choosing {
-            return self.reloading || self.nodes.as_ref().is_some_and(Nodes::is_busy);
-        }
         match &self.content {
-            Content::Ready(browser) => {
-                let view = browser.view().and_then(|view| view.busy());
-                let detail = browser.detail.as_ref();
-                view.or(browser.time.busy()).is_some()
-                    || detail.is_some_and(Detail::is_busy)
-                    || browser.is_judging()
-                    || self.finder.is_busy()
-            }
+            Content::Ready(browser) => browser.is_busy() || self.finder.is_busy(),
             Content::Loading(_) => true,
         }
     }
@@ -277,17 +224,12 @@ impl Model {
                 self.message = None;
                 self.command(command)
             }
-            Action::Type(c) => {
-                self.type_char(c);
-                None
-            }
             Action::Click { column, row, double } => {
                 self.message = None;
-                self.click(column, row, double);
-                None
+                self.click(Position::new(column, row), double)
             }
             Action::Wheel { column, row, by } => {
-                self.wheel(column, row, by);
+                self.wheel(Position::new(column, row), by);
                 None
             }
             Action::Resize(columns, rows) => {
@@ -300,7 +242,8 @@ impl Model {
             }
             Action::Worked => None,
         };
-        self.settle();
+        let effect = effect.or_else(|| self.load_requested_copy());
+        self.refresh();
         if self.early.is_empty() || !self.has_rows() || self.is_moving() || self.finder.is_busy() {
             return effect;
         }
@@ -319,344 +262,260 @@ impl Model {
     /// Whether the current view has loaded its rows.
     fn has_rows(&self) -> bool {
         match &self.content {
-            Content::Ready(browser) => browser.view().is_none_or(View::has_rows),
+            Content::Ready(browser) => {
+                let is_reading = browser.focus == Focus::Detail && browser.detail.as_ref().is_some_and(|d| d.is_busy());
+                !is_reading && browser.view().is_none_or(View::has_rows)
+            }
             Content::Loading(_) => false,
         }
     }
 
-    fn settle(&mut self) {
-        if let Some(nodes) = self.nodes.as_mut().filter(|_| self.is_choosing) {
-            nodes.settle(&self.given.work, usize::from(self.size.1).saturating_sub(2));
-        }
+    /// Collects background results, and fits everything to the screen.
+    fn refresh(&mut self) {
         if let Content::Ready(browser) = &mut self.content {
-            self.finder.settle(&browser.world);
+            self.finder.update(&browser.world);
             // While something is typed, what it is about stays.
             if matches!(self.mode, Mode::Panes | Mode::Help { .. })
-                && let Some(words) = browser.arrive()
+                && let Some(message) = browser.arrive()
             {
-                self.message = Some(words);
+                self.message = Some(message);
             }
-            browser.settle(self.size);
+            browser.update(self.size);
         }
         let last = help::last_top(self);
         match &mut self.mode {
             Mode::Help { top, .. } => *top = (*top).min(last),
-            Mode::Menu(menu) => menu.list.settle(menu.names.len(), usize::from(self.size.1) / 2),
+            Mode::Sort { columns, list } => list.fit(columns.len(), usize::from(self.size.1) / 2),
             Mode::Panes | Mode::Filter { .. } | Mode::GoTo { .. } => {}
         }
+    }
+
+    /// Asks for files to be read, unless some are being read already.
+    pub(super) fn load(&mut self, paths: Vec<PathBuf>, copy: Option<PathBuf>) -> Option<Effect> {
+        self.message = Some("reading …".to_owned());
+        (!std::mem::replace(&mut self.reloading, true)).then_some(Effect::Load(paths, copy))
+    }
+
+    fn load_requested_copy(&mut self) -> Option<Effect> {
+        let Content::Ready(browser) = &mut self.content else { return None };
+        let (copy, paths) = (browser.requested_copy.take()?, browser.world.input.paths.clone());
+        self.load(paths, Some(copy))
     }
 
     fn loaded(&mut self, result: Result<Loaded, String>) {
         self.reloading = false;
         let loaded = match result {
             Ok(loaded) => loaded,
-            Err(why) => {
-                self.message = Some(escape(&why).into_owned());
-                return;
-            }
+            Err(why) => return self.message = Some(escape(&why).into_owned()),
         };
-        let timeline = loaded.timeline.as_ref().map(|(timeline, _)| timeline.clone());
-        let time = TimeBar::new(timeline, loaded.here.clone());
-        let mut world = World::new(loaded, self.given.clone());
-        match &mut self.content {
-            Content::Loading(_) => {
-                self.content = Content::Ready(Box::new(Browser::new(world, time)));
-            }
-            Content::Ready(browser) => {
-                browser.time = time;
-                browser.time.is_shown |= browser.world.mark.is_some();
-                world.mark = browser.world.mark.take();
-                browser.renew(world);
-                // The rows have changed, so the old selection is gone.
-                if let Mode::Filter { .. } = self.mode {
-                    self.mode = Mode::Panes;
-                }
-                self.message = Some("read again".to_owned());
-            }
+        let mut world = World::new(loaded, &self.settings);
+        let time = TimeBar::new(world.input.timeline.clone(), world.here.clone());
+        let Content::Ready(browser) = &mut self.content else {
+            return self.content = Content::Ready(Box::new(Browser::new(world, time)));
+        };
+        // A mark survives a reload and a switch to another copy, so that D can compare them.
+        world.mark = browser.world.mark.take().filter(|_| world.input.paths == browser.world.input.paths);
+        browser.time = time;
+        browser.time.is_shown |= world.mark.is_some();
+        self.message = Some(format!("read {}", escape(&world.state.image().log().path().to_string_lossy())));
+        browser.set_world(world);
+        // The rows have changed, so the old selection is gone.
+        if let Mode::Filter { .. } = self.mode {
+            self.mode = Mode::Panes;
         }
-    }
-
-    /// Switches to another path, keeping positions where possible.
-    pub(super) fn opened(&mut self, loaded: Loaded, commands: Arc<dyn Commands>) {
-        self.given.commands = commands;
-        self.is_choosing = false;
-        if let Content::Ready(browser) = &mut self.content {
-            browser.world.mark = None;
-            browser.directory = None;
-        }
-        self.loaded(Ok(loaded));
-        self.message = None;
-        self.settle();
     }
 
     fn command(&mut self, command: Command) -> Option<Effect> {
-        match command {
-            Command::Quit => return Some(Effect::Quit),
-            Command::Suspend => return Some(Effect::Suspend),
-            _ => {}
-        }
-        match &mut self.mode {
-            Mode::Help { top, all } => {
-                match (moved(command, help::height(self.size)), command) {
-                    (Some(by), _) => *top = top.saturating_add_signed(by),
-                    (None, Command::Help) if !*all => (*top, *all) = (0, true),
-                    (None, _) => self.mode = Mode::Panes,
+        match (&mut self.mode, &mut self.content, command) {
+            (.., Command::Quit) => return Some(Effect::Quit),
+            (.., Command::Suspend) => return Some(Effect::Suspend),
+            (Mode::Help { top, all }, ..) => match moved(command, help::height(self.size)) {
+                Some(by) => *top = top.saturating_add_signed(by),
+                None if command == Command::Help && !*all => (*top, *all) = (0, true),
+                None => self.mode = Mode::Panes,
+            },
+            (Mode::Sort { list, .. }, Content::Ready(browser), _) => {
+                if let (Command::Open, Some((view, world))) = (command, browser.view_mut()) {
+                    view.sort(list.cursor(), world);
                 }
-                return None;
-            }
-            Mode::Menu(menu) => {
-                match (moved(command, 8), command) {
-                    (Some(by), _) => menu.list.step(by),
-                    (None, Command::Open) => self.take_from_menu(),
-                    (None, _) => self.mode = Mode::Panes,
-                }
-                return None;
-            }
-            Mode::Panes | Mode::Filter { .. } | Mode::GoTo { .. } => {}
-        }
-        if command == Command::Help {
-            self.mode = Mode::Help { top: 0, all: false };
-            return None;
-        }
-        if self.is_choosing {
-            return self.at_nodes(command);
-        }
-        match (&self.content, &self.mode) {
-            (Content::Loading(_), _) => (command == Command::Close).then_some(Effect::Quit),
-            (_, Mode::Filter { .. }) => {
-                self.at_filter(command);
-                None
-            }
-            (_, Mode::GoTo { .. }) => self.at_goto(command),
-            _ => self.in_panes(command),
-        }
-    }
-
-    /// Does what was selected from a menu.
-    fn take_from_menu(&mut self) {
-        let Mode::Menu(menu) = std::mem::replace(&mut self.mode, Mode::Panes) else {
-            return;
-        };
-        let Content::Ready(browser) = &mut self.content else {
-            return;
-        };
-        let chosen = menu.list.cursor();
-        match menu.nodes.get(chosen) {
-            Some(node) => self.message = browser.go(Step::Visit(node.clone())),
-            None => {
-                if let Some((view, world)) = browser.view_mut() {
-                    view.sort(chosen, world);
+                if !list.go(command, 8) {
+                    self.mode = Mode::Panes;
                 }
             }
+            (.., Command::Help) => self.mode = Mode::Help { top: 0, all: false },
+            (_, Content::Loading(_), _) => return (command == Command::Close).then_some(Effect::Quit),
+            (Mode::Filter { .. }, ..) => return self.at_filter(command),
+            (Mode::GoTo { .. }, ..) => return self.at_goto(command),
+            (Mode::Panes, ..) => return self.in_panes(command),
         }
+        None
     }
 
     fn in_panes(&mut self, command: Command) -> Option<Effect> {
         let layout = self.layout();
-        let Content::Ready(browser) = &mut self.content else {
-            return None;
-        };
-        let view_height = layout.map_or(1, |l| l.view_height()).max(1);
-        let detail_height = layout.map_or(1, |l| l.detail_height()).max(1);
-        match (command, browser.focus) {
-            (Command::Filter, _) => match browser.view_mut() {
-                Some((view, _)) if view.filter().is_some() => {
-                    view.begin_filter();
-                    let line = LineEditor::new(view.filter().unwrap_or_default());
-                    browser.focus = Focus::View;
-                    self.mode = Mode::Filter { line };
+        let Content::Ready(browser) = &mut self.content else { return None };
+        let in_details = browser.focus == Focus::Detail;
+        let message = &mut self.message;
+        match command {
+            Command::GoTo => self.open_prompt(),
+            Command::Filter => {
+                browser.close_details();
+                let (view, _) = browser.view_mut()?;
+                view.begin_filter();
+                match view.filter() {
+                    Some(filter) => self.mode = Mode::Filter { line: Input::new(filter.text().to_owned()) },
+                    None => *message = Some("nothing to filter here; : finds any object".to_owned()),
                 }
-                _ => self.message = Some("nothing to filter here; : finds any object".to_owned()),
+            }
+            Command::Sort => match browser.view()?.columns() {
+                (columns, _) if columns.is_empty() => *message = Some("nothing to sort here".to_owned()),
+                (columns, current) => {
+                    let mut list = List::default();
+                    list.fit(columns.len(), 0);
+                    list.select(current);
+                    self.mode = Mode::Sort { columns, list };
+                }
             },
-            (Command::GoTo, _) => self.ask(),
-            (Command::Step(stride, forward), _) => {
-                let work = browser.world.work.clone();
-                browser.time.go(Move::Step(stride, forward), &work);
-            }
-            (Command::Healthy, _) => {
-                let work = browser.world.work.clone();
-                browser.time.go(Move::Healthy, &work);
-            }
-            (Command::Present, _) => {
-                let work = browser.world.work.clone();
-                browser.time.go(Move::To("end".to_owned()), &work);
-            }
-            (Command::Events, _) => self.message = browser.run(vec!["history".to_owned()]),
-            (Command::Follow, _) => {
-                let work = browser.world.work.clone();
-                self.message = Some(browser.time.follow(&work).to_owned());
-            }
-            (Command::Mark, _) => self.message = Some(browser.mark()),
-            (Command::Diff, _) => browser.show(ViewId::Diff),
-            (Command::Back | Command::Close, _) if browser.time.stay() => {}
-            (Command::Close, _) if browser.close() => {}
-            (Command::Close, _) if self.nodes.is_some() => self.is_choosing = true,
-            (Command::Close, _) => return Some(Effect::Quit),
-            (Command::Reload, _) => {
-                if !self.reloading {
-                    self.reloading = true;
-                    self.message = Some("reading again …".to_owned());
-                    return Some(Effect::Load);
+            Command::Show(id) => browser.select_tab(id),
+            Command::Focus(forward) => browser.cycle_focus(forward),
+            Command::Step(stride, forward) => browser.travel(Move::Step(stride, forward)),
+            Command::Healthy => browser.travel(Move::Healthy),
+            Command::Present => browser.travel(Move::To("end".to_owned())),
+            Command::Follow => *message = Some(browser.time.follow(&browser.world.work).to_owned()),
+            Command::Mark => *message = Some(browser.toggle_mark().to_owned()),
+            Command::Diff if !browser.view()?.offers().contains(&command) => browser.show(ViewId::Changes),
+            Command::Back | Command::Close if browser.time.stay() => {}
+            Command::Close => return (!browser.close()).then_some(Effect::Quit),
+            Command::Back if in_details => browser.close_details(),
+            Command::Reload | Command::NextCopy => {
+                let (input, is_next) = (browser.world.input.clone(), command == Command::NextCopy);
+                let index = browser.world.copy_index().map(|index| index + usize::from(is_next));
+                let copy = index.and_then(|index| input.copies.iter().cycle().nth(index));
+                if copy.is_some() || !is_next {
+                    return self.load(input.paths.clone(), copy.map(|copy| copy.path.clone()));
                 }
+                *message = Some("there is one copy here; open a directory that has several nodes".to_owned());
             }
-            (Command::ShellLine, _) => {
-                self.message = Some(browser.command_line());
+            Command::ShellLine => *message = Some(browser.command_line(&self.settings.flags)),
+            Command::CopyPath | Command::CopyValue => return self.copy(command),
+            Command::Secrets if !self.settings.may_reveal => {
+                *message = Some("secrets stay masked: start with --reveal to show them".to_owned());
             }
-            (Command::CopyPath | Command::CopyValue, _) => {
-                let text = browser.detail.as_ref().map(|detail| match command {
-                    Command::CopyPath => detail.path.clone(),
-                    _ => detail.text(),
-                });
-                let Some(text) = text else {
-                    self.message = Some("nothing is selected".to_owned());
-                    return None;
-                };
-                let fits = text.len() <= copy::MOST;
-                let first = text.lines().next().unwrap_or_default();
-                self.message = Some(match fits {
-                    true => format!("copied, and printed when you leave: {first}"),
-                    false => "too long for a clipboard: it is printed when you leave".to_owned(),
-                });
-                self.copied.push(text);
-                return fits.then_some(Effect::Copy);
+            Command::Secrets => {
+                let reveal = self.settings.secrets == Secrets::Masked;
+                self.settings.secrets = if reveal { Secrets::Revealed } else { Secrets::Masked };
+                browser.set_world(browser.world.with_secrets(self.settings.secrets));
+                *message = Some(if reveal { "secrets are shown" } else { "secrets are masked" }.to_owned());
             }
-            (Command::Secrets, _) => {
-                if self.given.may_reveal {
-                    let hidden = self.given.secrets == Secrets::Masked;
-                    self.given.secrets = match hidden {
-                        true => Secrets::Revealed,
-                        false => Secrets::Masked,
-                    };
-                    let loaded = browser.world.loaded();
-                    browser.world.secrets = self.given.secrets;
-                    browser.renew(browser.world.moved(loaded));
-                    let words = if hidden { "secrets are shown" } else { "secrets are masked" };
-                    self.message = Some(words.to_owned());
-                } else {
-                    let words = "secrets stay masked: start with --reveal to show them";
-                    self.message = Some(words.to_owned());
-                }
+            Command::All if in_details => *message = browser.act_on_selection(command),
+            Command::Details
+            | Command::Bytes
+            | Command::History
+            | Command::Record
+            | Command::Configs
+            | Command::InTree => {
+                *message = browser.act_on_selection(command);
             }
-            (Command::Show(view), _) => browser.show(view),
-            (Command::Sort, _) => {
-                let names = browser.view().map(View::columns).unwrap_or_default();
-                match names.is_empty() {
-                    true => self.message = Some("nothing to sort here".to_owned()),
-                    false => self.mode = Mode::Menu(Menu::new("sort by", names, Vec::new())),
-                }
-            }
-            (Command::Related, _) => {
-                let node = browser.chosen_node();
-                let found = node.map(|node| related(&node, &browser.world)).unwrap_or_default();
-                match found.is_empty() {
-                    true => self.message = Some("no related objects".to_owned()),
-                    false => {
-                        let (names, nodes) = found.into_iter().unzip();
-                        self.mode = Mode::Menu(Menu::new("go to", names, nodes));
-                    }
-                }
-            }
-            (
-                Command::Details
-                | Command::Bytes
-                | Command::History
-                | Command::Record
-                | Command::Configs
-                | Command::InTree,
-                _,
-            ) => self.message = browser.with_chosen(command),
-            (Command::SwitchFocus, Focus::View) => self.message = browser.go(Step::Detail),
-            (Command::SwitchFocus, Focus::Detail) => browser.focus = Focus::View,
-            (Command::Back, Focus::Detail) => browser.close_details(),
-            (Command::NextHit | Command::PreviousHit, _) | (_, Focus::View) => {
-                let step = browser.view_mut().map(|(view, world)| view.act(command, world, view_height));
-                let is_leaving = matches!(step, Some(Step::Back));
-                if is_leaving && !browser.back() && self.nodes.is_some() {
-                    self.is_choosing = true;
-                } else if !is_leaving {
-                    self.message = step.and_then(|step| browser.go(step));
-                }
-            }
-            (_, Focus::Detail) => {
-                let detail = browser.detail.as_mut();
-                match detail.and_then(|detail| detail.act(command, detail_height)) {
-                    Some(step) => self.message = browser.go(step),
-                    None if command == Command::Left => browser.focus = Focus::View,
+            _ if in_details && command != Command::Diff => {
+                let height = layout.map_or(1, |layout| content_size(layout.detail).1);
+                match browser.detail.as_mut()?.act(command, height) {
+                    Some(step) => *message = browser.step(step),
+                    None if command == Command::Left => browser.close_details(),
                     None => {}
                 }
+            }
+            _ => {
+                let active = browser.screen()?.active;
+                let height =
+                    layout.and_then(|layout| layout.panels.get(active).copied()).map_or(1, |area| content_size(area).1);
+                let (view, world) = browser.view_mut()?;
+                let step = match view.filter().filter(|filter| command == Command::Back && !filter.text().is_empty()) {
+                    Some(_) => view.clear_filter(world),
+                    None if command == Command::Back => Step::Back,
+                    None => view.act(command, world, height.max(1)),
+                };
+                *message = browser.step(step);
             }
         }
         None
     }
 
-    fn click(&mut self, column: u16, row: u16, double: bool) {
-        if let Mode::Help { .. } | Mode::Menu(_) = self.mode {
-            self.mode = Mode::Panes;
-            return;
-        }
-        if let Some(nodes) = self.nodes.as_mut().filter(|_| self.is_choosing) {
-            nodes.list_mut().choose_line(row.into());
-            return;
-        }
-        let Some(layout) = self.layout() else {
-            return;
+    fn copy(&mut self, command: Command) -> Option<Effect> {
+        let Content::Ready(browser) = &self.content else { return None };
+        let text = browser.detail.as_ref().map(|detail| match command {
+            Command::CopyPath => detail.path.clone(),
+            _ => detail.text(browser.focus == Focus::Detail, &browser.world),
+        });
+        let Some(text) = text.filter(|text| !text.is_empty()) else {
+            self.message = Some("nothing to copy here".to_owned());
+            return None;
         };
-        let Content::Ready(browser) = &mut self.content else {
-            return;
-        };
-        let at = Position::new(column, row);
-        if let Some(area) = layout.tabs.filter(|area| area.contains(at)) {
-            if let Some(view) = header::tab_at(browser.current(), area.width, column) {
-                browser.show(view);
-            }
-        } else if let Some(area) = layout.detail.filter(|area| area.contains(at)) {
-            browser.focus = Focus::Detail;
-            let inside = (column.saturating_sub(area.x).into(), row.saturating_sub(area.y).into());
-            if let Some(detail) = &mut browser.detail {
-                detail.click(inside);
-            }
-        } else if let Some(area) = layout.view.filter(|area| area.contains(at)) {
-            browser.focus = Focus::View;
-            let inside = (column.saturating_sub(area.x).into(), row.saturating_sub(area.y).into());
-            let step = browser.view_mut().map(|(view, world)| view.click(inside, double, world));
-            self.message = step.and_then(|step| browser.go(step));
-        }
+        let fits = text.len() <= copy::MOST;
+        self.message = Some(match text.lines().next() {
+            Some(first) if fits => format!("copied, and printed when you leave: {}", first.trim()),
+            _ => "too long for a clipboard: it is printed when you leave".to_owned(),
+        });
+        self.copied.push(text);
+        fits.then_some(Effect::Copy)
     }
 
-    fn wheel(&mut self, column: u16, row: u16, by: isize) {
-        if let Mode::Help { top, .. } = &mut self.mode {
-            *top = top.saturating_add_signed(by);
-            return;
+    fn click(&mut self, at: Position, double: bool) -> Option<Effect> {
+        if let Mode::Help { .. } | Mode::Sort { .. } = self.mode {
+            self.mode = Mode::Panes;
+            return None;
         }
-        if let Some(nodes) = self.nodes.as_mut().filter(|_| self.is_choosing) {
-            nodes.list_mut().scroll(by, usize::from(self.size.1).saturating_sub(2));
-            return;
+        let layout = self.layout().filter(|_| matches!(self.mode, Mode::Panes))?;
+        let Content::Ready(browser) = &mut self.content else { return None };
+        let relative = |area: Rect| {
+            let area = inside(area);
+            area.contains(at).then(|| (usize::from(at.x - area.x), usize::from(at.y - area.y)))
+        };
+        if layout.keys.contains(at) {
+            let command = footer::command_at(browser, layout.keys.width, at.x)?;
+            return self.command(command);
+        } else if layout.tabs.contains(at) {
+            browser.show(header::tab_at(browser.current(), layout.tabs.width, at.x)?);
+        } else if layout.time.contains(at) {
+            browser.travel(Move::Offset(time::offset_at(browser, layout.time, at)?));
+        } else if let Some(position) = relative(layout.detail) {
+            let step = browser.detail.as_mut()?.click(position, double);
+            browser.focus = Focus::Detail;
+            self.message = browser.step(step?);
+        } else {
+            let index = layout.panels.iter().position(|panel| panel.contains(at))?;
+            browser.close_details();
+            browser.screen_mut()?.0.active = index;
+            let (view, world) = browser.view_mut()?;
+            let step = view.click(relative(*layout.panels.get(index)?)?, double, world);
+            self.message = browser.step(step);
         }
-        let Some(layout) = self.layout() else {
-            return;
-        };
-        let Content::Ready(browser) = &mut self.content else {
-            return;
-        };
-        let at = Position::new(column, row);
-        if layout.detail.is_some_and(|area| area.contains(at)) {
-            if let Some(detail) = &mut browser.detail {
-                detail.scroll(by, layout.detail_height());
+        None
+    }
+
+    fn wheel(&mut self, at: Position, by: isize) -> Option<()> {
+        let layout = self.layout()?;
+        match (&mut self.mode, &mut self.content) {
+            (Mode::Help { top, .. }, _) => *top = top.saturating_add_signed(by),
+            (_, Content::Ready(browser)) if layout.detail.contains(at) => {
+                browser.detail.as_mut()?.scroll(by, content_size(layout.detail).1);
             }
-        } else if layout.view.is_some_and(|area| area.contains(at))
-            && let Some((view, _)) = browser.view_mut()
-        {
-            view.scroll(by, layout.view_height());
+            (_, Content::Ready(browser)) => {
+                let mut panels = browser.screen_mut()?.0.panels.iter_mut().zip(layout.panels);
+                let (view, area) = panels.find(|(_, area)| area.contains(at))?;
+                view.scroll(by, content_size(area).1);
+            }
+            (_, Content::Loading(_)) => {}
         }
+        Some(())
     }
 }
 
 /// Whether a command is about rows, so that it waits for them.
 fn is_about_rows(command: Command) -> bool {
     use Command as C;
-    let chosen = matches!(
+    let needs_selection = matches!(
         command,
-        C::Open | C::Details | C::Related | C::History | C::Record | C::Bytes | C::Configs | C::InTree | C::SwitchFocus
+        C::Open | C::Details | C::History | C::Record | C::Bytes | C::Configs | C::InTree | C::Unfold | C::Diff
     );
-    chosen || moved(command, 1).is_some() || matches!(command, C::CopyPath | C::CopyValue)
+    needs_selection || moved(command, 1).is_some() || matches!(command, C::CopyPath | C::CopyValue)
 }

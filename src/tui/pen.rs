@@ -1,22 +1,17 @@
 //! Writes text into the buffer of a frame: never beyond its line, never half a wide character.
 
 use super::fit::cut;
-use super::theme::{Role, Theme};
-use crate::page::{Line, Tone};
+use super::theme::{self, Status};
 use crate::text::display_width;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use ratatui::text::Span;
-use ratatui::widgets::{Paragraph, Widget as _};
 
-/// Where a view draws: its area of the frame, and how things look there.
+/// Where a view draws: its area of the frame.
 pub(super) struct Canvas<'a> {
     pub(super) buffer: &'a mut Buffer,
     pub(super) area: Rect,
-    pub(super) theme: Theme,
-    /// Whether the pane has the focus.
-    pub(super) focused: bool,
+    pub(super) focus: theme::PaneFocus,
 }
 
 impl Canvas<'_> {
@@ -32,38 +27,13 @@ impl Canvas<'_> {
         self.area.height.into()
     }
 
-    pub(super) fn style(&self, role: Role) -> Style {
-        self.theme.style(role)
-    }
-
-    /// Draws as many lines of a page as fit.
-    pub(super) fn page<'l>(&mut self, lines: impl Iterator<Item = &'l Line>) {
-        let theme = self.theme;
-        let style = |tone: &Option<Tone>| {
-            theme.style(match tone {
-                Some(Tone::Heading) => Role::Title,
-                Some(Tone::Notice) => Role::Warning,
-                Some(Tone::Bad) => Role::Error,
-                Some(Tone::Quiet) => Role::Faint,
-                Some(Tone::Added) => Role::Good,
-                Some(Tone::Removed) => Role::Mark,
-                None => Role::Text,
-            })
-        };
-        let text: Vec<ratatui::text::Line<'_>> = lines
-            .take(self.height())
-            .map(|line| line.pieces.iter().map(|(tone, text)| Span::styled(text.as_str(), style(tone))).collect())
-            .collect();
-        Paragraph::new(text).render(self.area, self.buffer);
-    }
-
     /// Highlights a line as selected.
-    pub(super) fn choose(&mut self, line: usize) {
+    pub(super) fn select(&mut self, line: usize) {
         let line = u16::try_from(line).unwrap_or(u16::MAX);
         let y = self.area.y.saturating_add(line);
         let line = Rect::new(self.area.x, y, self.area.width, 1);
         let line = line.intersection(self.area).intersection(self.buffer.area);
-        self.buffer.set_style(line, self.theme.chosen(self.focused));
+        self.buffer.set_style(line, theme::selection(Status::Plain, self.focus));
     }
 }
 

@@ -1,50 +1,41 @@
 //! What keys do while something is typed: a filter, or a line at `:`.
 
-use super::browser::Browser;
-use super::command::Led;
-use super::find::Found;
+use super::command::Outcome;
 use super::keys::Command;
-use super::line::LineEditor;
 use super::model::{Content, Effect, Mode, Model};
-use super::views::{Object, Step};
-use crate::text::escape;
+use tui_input::{Input, InputRequest};
 
 /// What may be typed at `:`.
-const EXAMPLES: &str = "topics, orders, broker 2, 14:00, -2h, offset 1234, preflight 4.4";
+const EXAMPLES: &str = "orders, broker 2, 14:00, -2h, offset 1234; 9:00.. shows what changed since; cd, ls, cat, find";
+
+/// Whether a command closes the prompt without a result.
+fn cancels(command: Command, line: &Input) -> bool {
+    command == Command::Cancel || command == Command::Edit(InputRequest::DeletePrevChar) && line.value().is_empty()
+}
 
 impl Model {
-    /// Asks for a line at `:`.
-    pub(super) fn ask(&mut self) {
+    pub(super) fn open_prompt(&mut self) {
         self.finder = Default::default();
-        self.mode = Mode::GoTo { line: LineEditor::default(), hint: Some(EXAMPLES.to_owned()), back: 0 };
+        self.mode = Mode::GoTo { line: Input::default(), hint: Some(EXAMPLES.to_owned()), back: 0 };
     }
 
-    pub(super) fn at_filter(&mut self, command: Command) {
+    pub(super) fn at_filter(&mut self, command: Command) -> Option<Effect> {
         let (Mode::Filter { line }, Content::Ready(browser)) = (&mut self.mode, &mut self.content) else {
-            return;
+            return None;
         };
-        let Some((view, world)) = browser.view_mut() else {
-            return;
-        };
+        let (view, world) = browser.view_mut()?;
         match command {
-            Command::Accept | Command::Cancel => {
+            _ if command == Command::Accept || cancels(command, line) => {
                 let step = view.end_filter(command == Command::Accept, world);
-                self.message = browser.go(step);
-                self.mode = Mode::Panes;
+                (self.message, self.mode) = (browser.step(step), Mode::Panes);
             }
-            Command::NextHit | Command::PreviousHit => {
-                view.act(command, world, 1);
+            Command::Edit(request) => {
+                line.handle(request);
+                view.set_filter(line.value(), world);
             }
-            Command::Erase if line.is_empty() => {
-                let step = view.end_filter(false, world);
-                self.message = browser.go(step);
-                self.mode = Mode::Panes;
-            }
-            _ => {
-                edit(line, command);
-                view.set_filter(&line.text(), world);
-            }
+            _ => drop(view.act(command, world, 1)),
         }
+        None
     }
 
     pub(super) fn at_goto(&mut self, command: Command) -> Option<Effect> {
@@ -52,123 +43,55 @@ impl Model {
             return None;
         };
         match command {
+            _ if cancels(command, line) => self.mode = Mode::Panes,
+            Command::Accept if line.value().trim().is_empty() => self.mode = Mode::Panes,
             Command::Accept => {
-                let text = line.text();
-                if text.trim().is_empty() && !self.finder.is_chosen {
-                    self.mode = Mode::Panes;
-                    return None;
-                }
-                self.lines.retain(|line| *line != text);
-                self.lines.push(text.clone());
-                if let Some(found) = self.finder.chosen().filter(|_| self.finder.is_chosen).cloned() {
-                    self.message = browser.go_to(found);
-                    self.mode = Mode::Panes;
-                    return None;
-                }
-                match browser.execute(&text) {
-                    Led::There(said) => {
-                        self.message = said;
+                self.lines.retain(|earlier| earlier != line.value());
+                self.lines.push(line.value().to_owned());
+                // A match that was selected with the arrows wins; the best match is the fallback.
+                let found = self.finder.selected().cloned();
+                let outcome = match &found {
+                    Some(target) if self.finder.is_selected => Outcome::Done(browser.go(target.clone())),
+                    _ => browser.execute(line.value()),
+                };
+                match (outcome, found) {
+                    (Outcome::Done(message), _) => self.message = message,
+                    (Outcome::Failed(_), Some(target)) => self.message = browser.go(target),
+                    (Outcome::Failed(why), None) => {
+                        *hint = Some(why);
+                        return None;
+                    }
+                    (Outcome::Open(path), _) => {
                         self.mode = Mode::Panes;
+                        return self.load(vec![path], None);
                     }
-                    Led::Nowhere(why) => match self.finder.chosen().cloned() {
-                        Some(found) => {
-                            self.message = browser.go_to(found);
-                            self.mode = Mode::Panes;
-                        }
-                        None => *hint = Some(why),
-                    },
-                    Led::Elsewhere(_) if self.reloading => {
-                        *hint = Some("still loading".to_owned());
-                    }
-                    Led::Elsewhere(path) => {
-                        self.reloading = true;
-                        let words = escape(&path.to_string_lossy()).into_owned();
-                        self.message = Some(format!("reading {words} …"));
-                        self.mode = Mode::Panes;
-                        return Some(Effect::Open(path));
-                    }
-                    Led::Out => return Some(Effect::Quit),
+                    (Outcome::Quit, _) => return Some(Effect::Quit),
                 }
+                self.mode = Mode::Panes;
             }
-            Command::Complete => {
-                let completed = browser.complete(&line.text());
-                if let Some(longer) = completed.line {
-                    self.finder.search(&longer, &browser.world);
-                    *line = LineEditor::new(longer);
+            Command::Complete => match browser.complete(line.value()) {
+                Some(completion) => {
+                    self.finder.search(&completion.text, &browser.world);
+                    (*line, *hint) = (Input::new(completion.text), completion.candidates);
                 }
-                *hint = completed.hint;
-            }
+                None => *hint = Some("no match".to_owned()),
+            },
             Command::PreviousHit | Command::NextHit => {
                 let older = command == Command::PreviousHit;
-                if *back == 0 && !line.is_empty() && self.finder.choose(if older { -1 } else { 1 }) {
+                if *back == 0 && !line.value().is_empty() && self.finder.select(if older { -1 } else { 1 }) {
                     return None;
                 }
-                *back = match older {
-                    true => back.saturating_add(1).min(self.lines.len()),
-                    false => back.saturating_sub(1),
-                };
-                let earlier = self.lines.len().checked_sub(*back).and_then(|at| self.lines.get(at));
-                *line = LineEditor::new(earlier.cloned().unwrap_or_default());
-                *hint = None;
+                *back = if older { self.lines.len().min(*back + 1) } else { back.saturating_sub(1) };
+                let earlier = self.lines.get(self.lines.len() - *back);
+                (*line, *hint) = (Input::new(earlier.cloned().unwrap_or_default()), None);
             }
-            Command::Erase if line.is_empty() => self.mode = Mode::Panes,
-            Command::Cancel => self.mode = Mode::Panes,
-            _ => {
-                edit(line, command);
+            Command::Edit(request) => {
+                line.handle(request);
                 (*hint, *back) = (None, 0);
-                self.finder.search(&line.text(), &browser.world);
-            }
-        }
-        None
-    }
-
-    pub(super) fn type_char(&mut self, c: char) {
-        match (&mut self.mode, &mut self.content) {
-            (Mode::Filter { line }, _) if self.is_choosing => {
-                line.insert(c);
-                if let Some(nodes) = &mut self.nodes {
-                    nodes.set_filter(&line.text());
-                }
-            }
-            (Mode::Filter { line }, Content::Ready(browser)) => {
-                line.insert(c);
-                if let Some((view, world)) = browser.view_mut() {
-                    view.set_filter(&line.text(), world);
-                }
-            }
-            (Mode::GoTo { line, hint, back }, Content::Ready(browser)) => {
-                line.insert(c);
-                (*hint, *back) = (None, 0);
-                self.finder.search(&line.text(), &browser.world);
+                self.finder.search(line.value(), &browser.world);
             }
             _ => {}
         }
-    }
-}
-
-impl Browser {
-    /// Goes to a search result. Returns a status message.
-    fn go_to(&mut self, found: Found) -> Option<String> {
-        match found {
-            Found::View(id) => self.show(id),
-            Found::Object(Object::Node(node)) => return self.go(Step::Visit(node)),
-            Found::Object(Object::Record(at)) => return self.go(Step::Record(at)),
-            Found::Object(Object::About(_)) => {}
-        }
         None
-    }
-}
-
-pub(super) fn edit(line: &mut LineEditor, command: Command) {
-    match command {
-        Command::Erase => line.erase(),
-        Command::EraseForward => line.erase_forward(),
-        Command::EraseWord => line.erase_word(),
-        Command::EraseLine => line.erase_line(),
-        Command::CursorLeft => line.left(),
-        Command::CursorRight => line.right(),
-        Command::CursorHome => line.home(),
-        Command::CursorEnd => line.end(),
-        _ => {}
     }
 }

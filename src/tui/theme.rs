@@ -1,9 +1,12 @@
-//! Text styles. Color is never the only cue: symbols, words and weight carry the same meaning.
+//! Text styles, in the terminal's own palette. Color means state, and is never the only cue: every state also has a
+//! symbol or a word.
 
+use crate::problem::Severity;
 use crate::tree::Sign;
+use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier, Style};
 
-/// The colors of the browser: the terminal's own, which its user has made readable.
+/// Whether the browser uses colors.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Theme {
     #[default]
@@ -12,71 +15,110 @@ pub enum Theme {
     Plain,
 }
 
+impl Theme {
+    /// Adapts a finished frame.
+    pub(super) fn apply(self, buffer: &mut Buffer) {
+        if self == Self::Plain {
+            buffer.set_style(buffer.area, Style::new().fg(Color::Reset));
+        }
+    }
+}
+
+pub(super) const TEXT: Style = Style::new();
+/// Labels, defaults and the past.
+pub(super) const DIM: Style = Style::new().add_modifier(Modifier::DIM);
+pub(super) const TITLE: Style = Style::new().add_modifier(Modifier::BOLD);
+/// The focus, keys and links.
+pub(super) const ACCENT: Style = TITLE.fg(Color::Cyan);
+pub(super) const GOOD: Style = Style::new().fg(Color::Green);
+pub(super) const WARNING: Style = Style::new().fg(Color::Yellow);
+pub(super) const ERROR: Style = Style::new().fg(Color::Red);
+/// A replica on a broker that is down.
+pub(super) const DOWN: Style = ERROR.add_modifier(Modifier::CROSSED_OUT);
+/// What a filter matched.
+pub(super) const HIT: Style = ACCENT.add_modifier(Modifier::UNDERLINED);
+/// What the last step in time changed.
+pub(super) const CHANGED: Style = TITLE.add_modifier(Modifier::UNDERLINED);
+
+/// How much of the focus a pane has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Role {
-    Text,
-    Faint,
-    Title,
-    Rule,
-    FocusedRule,
-    Label,
+pub(super) enum PaneFocus {
+    None,
+    /// The details of its selection have the focus.
+    Details,
+    Own,
+}
+
+/// The selected row, which keeps the color of its state.
+pub(super) fn selection(status: Status, focus: PaneFocus) -> Style {
+    match focus {
+        PaneFocus::None => return TEXT,
+        PaneFocus::Details => return TITLE,
+        PaneFocus::Own => {}
+    }
+    let color = status.row_style().fg.unwrap_or(Color::Cyan);
+    Style::new().fg(color).remove_modifier(Modifier::DIM).add_modifier(Modifier::REVERSED)
+}
+
+/// The state of the object that a row is about.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Status {
+    /// Former, stopped or left at its default.
+    Inactive,
+    Decommissioned,
+    #[default]
+    Plain,
     Good,
+    /// The leader of the quorum.
+    Leader,
     Warning,
     Error,
-    Mark,
-    Hit,
-    Key,
-    /// What the last step changed.
-    Changed,
 }
 
-impl Sign {
-    /// One column wide, so that it is seen without colors too.
-    pub(super) fn glyph(self) -> &'static str {
+impl Status {
+    /// One column wide.
+    pub(super) fn symbol(self) -> &'static str {
         match self {
-            Self::Good => "✓",
+            Self::Plain | Self::Inactive => " ",
+            Self::Decommissioned => "⊘",
+            Self::Good => "●",
+            Self::Leader => "★",
             Self::Warning => "!",
             Self::Error => "✗",
-            Self::Decommissioned => "⊘",
         }
     }
 
-    pub(super) fn role(self) -> Role {
+    pub(super) fn symbol_style(self) -> Style {
         match self {
-            Self::Good => Role::Good,
-            Self::Warning => Role::Warning,
-            Self::Error => Role::Error,
-            Self::Decommissioned => Role::Mark,
+            Self::Good | Self::Leader => GOOD,
+            Self::Decommissioned => TITLE,
+            _ => self.row_style().add_modifier(Modifier::BOLD),
+        }
+    }
+
+    pub(super) fn row_style(self) -> Style {
+        match self {
+            Self::Plain | Self::Good | Self::Leader => TEXT,
+            Self::Inactive | Self::Decommissioned => DIM,
+            Self::Warning => WARNING,
+            Self::Error => ERROR,
         }
     }
 }
 
-impl Theme {
-    /// Default yellow, cyan and green are hard to read on white, and blue on black, so no warning uses them.
-    pub(super) fn style(self, role: Role) -> Style {
-        let (colour, modifier) = match role {
-            Role::Text => (None, Modifier::empty()),
-            Role::Faint | Role::Rule | Role::Label => (None, Modifier::DIM),
-            Role::Title | Role::FocusedRule | Role::Key => (None, Modifier::BOLD),
-            Role::Good => (Some(Color::Green), Modifier::empty()),
-            Role::Warning | Role::Mark => (Some(Color::Magenta), Modifier::BOLD),
-            Role::Error => (Some(Color::Red), Modifier::BOLD),
-            Role::Hit => (None, Modifier::UNDERLINED),
-            Role::Changed => (None, Modifier::BOLD.union(Modifier::UNDERLINED)),
-        };
-        let style = Style::new().add_modifier(modifier);
-        match colour.filter(|_| self == Self::Colours) {
-            Some(colour) => style.fg(colour),
-            None => style,
+impl From<Sign> for Status {
+    fn from(sign: Sign) -> Self {
+        match sign {
+            Sign::Good => Self::Good,
+            Sign::Warning => Self::Warning,
+            Sign::Error => Self::Error,
+            Sign::Decommissioned => Self::Decommissioned,
         }
     }
+}
 
-    /// The style of the selected row.
-    pub(super) fn chosen(self, focused: bool) -> Style {
-        let style = Style::new().fg(Color::Reset).remove_modifier(Modifier::DIM);
-        match focused {
-            true => style.add_modifier(Modifier::REVERSED),
-            false => style.add_modifier(Modifier::BOLD | Modifier::UNDERLINED),
-        }
+impl From<Severity> for Status {
+    fn from(severity: Severity) -> Self {
+        Sign::of(severity).map_or(Self::Plain, Self::from)
     }
 }

@@ -1,26 +1,15 @@
 //! Time travel: the current position in the log, and moving to another.
 
 use super::changes::{ChangedObject, steps};
-use super::work::{Task, Watch, Work, answer};
+use super::work::{Task, Watch, Work, take_result};
 use super::world::Loaded;
 use crate::error::{Error, ErrorKind};
 use crate::history::{last_healthy, schema_name};
 use crate::ids::{NodeId, Offset, Timestamp};
 use crate::image::{Followed, Progress, State, Stop, Stride, Timeline};
 use crate::log::{Diverged, Moment, Record};
-use crate::text::{Clock, Thousands, counted, escape, parse_when};
+use crate::text::{Clock, Thousands, TypedTime, escape, parse_when};
 use std::sync::{Arc, Mutex};
-
-/// How long ago a moment is, by its greatest unit.
-pub(super) fn ago(time: Timestamp, now: Timestamp) -> Option<String> {
-    let seconds = now.0.saturating_sub(time.0).checked_div(1000).filter(|seconds| *seconds >= 0)?;
-    let units = [(86_400, "day", "days"), (3600, "hour", "hours"), (60, "minute", "minutes")];
-    let unit = units.into_iter().find(|(size, ..)| seconds >= *size);
-    Some(match unit {
-        Some((size, one, many)) => format!("{} ago", counted(seconds.checked_div(size).unwrap_or(0), one, many)),
-        None => "just now".to_owned(),
-    })
-}
 
 /// A timeline that background work can use.
 pub(super) type SharedTimeline = Arc<Mutex<Timeline>>;
@@ -35,6 +24,7 @@ pub(super) enum Move {
     Step(Stride, bool),
     /// To a moment as people write it: an offset, a time, `start`, `end`. `A..B` marks A and goes to B.
     To(String),
+    Offset(Offset),
     /// To the last one without a problem.
     Healthy,
 }
@@ -105,7 +95,7 @@ impl Here {
     }
 
     /// `2026-01-01 14:00:03 (offset 1,234)`
-    pub(super) fn words(&self) -> String {
+    pub(super) fn describe(&self) -> String {
         let offset = Thousands(self.offset.0.unsigned_abs());
         match self.time {
             _ if self.offset.0 < 0 => "before the first record".to_owned(),
@@ -133,7 +123,7 @@ type Arrival = Result<Loaded, String>;
 
 /// What came while the log is followed.
 #[derive(Debug)]
-enum News {
+enum Update {
     /// Something changed.
     Changed(Box<Loaded>),
     /// The log was truncated or replaced: the new state and offset range.
@@ -149,7 +139,7 @@ enum News {
 /// What is known of a log that is followed.
 #[derive(Debug)]
 pub(super) struct Following {
-    task: Option<Task<Result<News, String>>>,
+    task: Option<Task<Result<Update, String>>>,
     /// Where it began.
     pub(super) since: Here,
     /// How many changes came since then.
@@ -227,7 +217,7 @@ impl TimeBar {
 
     /// Takes the result of a move, or newly written records.
     pub(super) fn arrived(&mut self, work: &Work) -> Option<Result<Arrived, String>> {
-        if let Some(arrival) = answer(&mut self.task) {
+        if let Some(arrival) = take_result(&mut self.task) {
             self.moves.clear();
             return Some(arrival.map(|loaded| {
                 self.here = loaded.here.clone();
@@ -235,18 +225,18 @@ impl TimeBar {
             }));
         }
         let following = self.following.as_mut()?;
-        let news = answer(&mut following.task)?;
-        following.is_away = matches!(news, Ok(News::Away(_)));
-        let arrived = match news {
-            Ok(News::Away(why)) => {
+        let update = take_result(&mut following.task)?;
+        following.is_away = matches!(update, Ok(Update::Away(_)));
+        let arrived = match update {
+            Ok(Update::Away(why)) => {
                 self.watch_log(work);
                 return Some(Err(format!("waiting for the log to come back: {why}")));
             }
-            Ok(News::Back) => {
+            Ok(Update::Back) => {
                 self.watch_log(work);
                 return Some(Err("the log is back; following again".to_owned()));
             }
-            Ok(News::Changed(loaded)) => {
+            Ok(Update::Changed(loaded)) => {
                 // Records that existed before following began are not new.
                 if loaded.here.offset > following.since.offset {
                     following.changes = following.changes.saturating_add(loaded.here.all);
@@ -254,20 +244,20 @@ impl TimeBar {
                 self.here = loaded.here.clone();
                 Arrived::At(loaded)
             }
-            Ok(News::Other(mut loaded, parted, span)) => {
+            Ok(Update::Other(mut loaded, parted, span)) => {
                 // Offsets of the old log no longer apply.
                 self.span = span;
                 following.since = loaded.here.clone();
                 following.changes = 0;
                 self.here = loaded.here.clone();
-                loaded.said = Some(if parted.is_loss() {
+                loaded.message = Some(if parted.is_loss() {
                     "the node truncated or replaced its log; showing the new contents"
                 } else {
                     "the log begins with a snapshot that the node fetched"
                 });
                 Arrived::At(loaded)
             }
-            Ok(News::Idle(state, here)) => {
+            Ok(Update::Idle(state, here)) => {
                 // What changed last stays on the bar.
                 (self.here.offset, self.here.time) = (here.offset, here.time);
                 Arrived::Later(state)
@@ -305,15 +295,15 @@ impl TimeBar {
             let words = |error: Error| escape(&error.to_string()).into_owned();
             loop {
                 // Release the lock so that a move can take it.
-                let (news, follows) = {
+                let (update, follows) = {
                     let mut timeline = timeline.lock().ok()?;
                     (wait(&mut timeline, at_end, watch), timeline.follows())
                 };
-                match news {
-                    Ok(Some(news)) => return Some(Ok(news)),
-                    Ok(None) if was_away => return Some(Ok(News::Back)),
+                match update {
+                    Ok(Some(update)) => return Some(Ok(update)),
+                    Ok(None) if was_away => return Some(Ok(Update::Back)),
                     Err(error) if !follows => return Some(Err(words(error))),
-                    Err(error) if !was_away => return Some(Ok(News::Away(words(error)))),
+                    Err(error) if !was_away => return Some(Ok(Update::Away(words(error)))),
                     Ok(None) | Err(_) => {}
                 }
                 if !watch.go_on(0) || !waiting.pause(Followed::PAUSE) || !watch.go_on(0) {
@@ -325,29 +315,29 @@ impl TimeBar {
 }
 
 /// Looks once what came.
-fn wait(timeline: &mut Timeline, at_end: bool, watch: &Watch) -> Result<Option<News>, Error> {
+fn wait(timeline: &mut Timeline, at_end: bool, watch: &Watch) -> Result<Option<Update>, Error> {
     if !timeline.follows() {
-        return Ok(Some(News::Changed(Box::new(Loaded::at(timeline.follow()?)))));
+        return Ok(Some(Update::Changed(Box::new(Loaded::at(timeline.follow()?)))));
     }
     if let Some((stop, parted)) = timeline.advance(watch)? {
         if let Some(parted) = parted {
             let span = span(timeline).unwrap_or((stop.offset, stop.offset));
             let loaded = Box::new(Loaded::at(stop));
-            return Ok(Some(News::Other(loaded, parted, span)));
+            return Ok(Some(Update::Other(loaded, parted, span)));
         }
         return Ok(Some(match stop.effects.all {
             0 if at_end => {
                 let here = Here::of(&stop);
-                News::Idle(Arc::new(stop.state), here)
+                Update::Idle(Arc::new(stop.state), here)
             }
-            _ => News::Changed(Box::new(Loaded::at(stop))),
+            _ => Update::Changed(Box::new(Loaded::at(stop))),
         }));
     }
     // From another moment it goes to the end first.
     let end = timeline.last().filter(|_| !at_end);
     let stop = end.map(|end| timeline.visit(end, Stride::Record, watch));
     let stop = stop.transpose()?.flatten();
-    Ok(stop.map(|stop| News::Changed(Box::new(Loaded::at(stop)))))
+    Ok(stop.map(|stop| Update::Changed(Box::new(Loaded::at(stop)))))
 }
 
 /// The first and the last offset available.
@@ -360,7 +350,7 @@ fn span(timeline: &Timeline) -> Option<(Offset, Offset)> {
 fn travel(timeline: &mut Timeline, from: &Here, moves: &[Move], watch: &Watch) -> Result<Option<Loaded>, String> {
     let (mut at, mut last) = (from.offset, Stride::Record);
     let (mut blocked, mut marked) = (None, None);
-    let mut said = None;
+    let mut message = None;
     for to in moves {
         match to {
             Move::Step(stride, forward) => {
@@ -372,6 +362,7 @@ fn travel(timeline: &mut Timeline, from: &Here, moves: &[Move], watch: &Watch) -
                     None => blocked = Some("no earlier state is available"),
                 }
             }
+            Move::Offset(offset) => (at, last) = (*offset, Stride::Batch),
             Move::Healthy => {
                 last = Stride::Batch;
                 let log = timeline.log().cloned();
@@ -380,25 +371,25 @@ fn travel(timeline: &mut Timeline, from: &Here, moves: &[Move], watch: &Watch) -
                     None if !watch.go_on(0) => return Ok(None),
                     None => return Err("the log has no healthy state".to_owned()),
                 }
-                said = Some("go to the last healthy state");
+                message = Some("this is the last healthy state; E returns to the end of the log");
             }
             Move::To(text) => {
                 last = Stride::Record;
                 let (begin, end) = text.split_once("..").unwrap_or(("", text));
                 if !begin.is_empty() {
                     // Clamp a range to the start of the log.
-                    let (begin, beyond) = when(timeline, from, begin, true)?;
+                    let (begin, beyond) = resolve(timeline, from, begin, true)?;
                     marked = Some(begin);
-                    said = beyond;
+                    message = beyond;
                 }
-                let (end_offset, beyond) = when(timeline, from, end, false)?;
+                let (end_offset, beyond) = resolve(timeline, from, end, false)?;
                 at = end_offset;
-                said = said.or(beyond);
+                message = message.or(beyond);
                 // For a time, go to the last real change rather than the last record.
-                let is_time = end.contains([':', '-', '+']) || end.contains("day");
+                let is_time = end.parse::<TypedTime>().is_ok();
                 if is_time && let Some(listed) = timeline.step(at.plus(1), Stride::Record, false, watch) {
                     at = listed;
-                    said = said.or(Some("the last change before that time; J moves to the next"));
+                    message = message.or(Some("the last change before that time; J moves to the next"));
                 }
             }
         }
@@ -421,12 +412,12 @@ fn travel(timeline: &mut Timeline, from: &Here, moves: &[Move], watch: &Watch) -
         None => None,
     };
     let stop = visit(at, last)?;
-    Ok(stop.map(|stop| Loaded { mark, said, ..Loaded::at(stop) }))
+    Ok(stop.map(|stop| Loaded { mark, message, ..Loaded::at(stop) }))
 }
 
 /// Resolves a typed time to an offset, with a message if it is outside the log. Earlier times are clamped to the start
 /// on request, or if they are relative.
-fn when(
+fn resolve(
     timeline: &Timeline,
     from: &Here,
     text: &str,
@@ -446,7 +437,11 @@ fn when(
             Ok(offset) if !text.starts_with(['+', '-']) => Moment::Offset(Offset(offset)),
             _ => {
                 let time = parse_when(text, from.time.unwrap_or(end), end);
-                Moment::Time(time.map_err(|error| error.to_string())?)
+                let time = time.map_err(|error| error.to_string())?;
+                // Times are shown to the second, so the time of an event must include that event.
+                let is_whole_second = time.0 % 1000 == 0 && text.matches(':').count() == 2 && !from_start;
+                let last = Timestamp(time.0.saturating_add(999)).min(end.max(time));
+                Moment::Time(if is_whole_second { last } else { time })
             }
         },
     };

@@ -1,6 +1,6 @@
 //! Work that may take longer than a frame runs in the background.
 //!
-//! A view starts a [`Task`] and polls it in `settle`. Dropping the task cancels the work. Tasks of hidden views start
+//! A view starts a [`Task`] and polls it in `update`. Dropping the task cancels the work. Tasks of hidden views start
 //! when first polled.
 
 use super::Event;
@@ -14,9 +14,9 @@ use std::time::Duration;
 #[derive(Clone, Debug)]
 pub(super) enum Work {
     /// On a thread of its own; the event loop is notified when it is done.
-    Beside(Sender<Event>),
+    Background(Sender<Event>),
     /// Synchronously, for tests.
-    AtOnce,
+    Inline,
     /// When the answer is first looked for.
     Later(Box<Self>),
 }
@@ -33,11 +33,11 @@ impl Work {
     /// Sleeps between polls. Returns false if there is no event loop to poll for.
     pub(super) fn pause(&self, time: Duration) -> bool {
         match self {
-            Self::Beside(_) => {
+            Self::Background(_) => {
                 std::thread::sleep(time);
                 true
             }
-            Self::AtOnce => false,
+            Self::Inline => false,
             Self::Later(work) => work.pause(time),
         }
     }
@@ -61,7 +61,7 @@ impl Work {
 
     fn run(&self, run: impl FnOnce() + Send + 'static) {
         match self {
-            Self::Beside(events) => {
+            Self::Background(events) => {
                 let events = events.clone();
                 std::thread::spawn(move || {
                     let event = match std::panic::catch_unwind(AssertUnwindSafe(run)) {
@@ -72,7 +72,7 @@ impl Work {
                     let _ = events.send(event);
                 });
             }
-            Self::AtOnce => run(),
+            Self::Inline => run(),
             Self::Later(work) => work.run(run),
         }
     }
@@ -89,7 +89,7 @@ impl std::fmt::Debug for Waiting {
 
 /// The progress and cancellation flag of a task.
 #[derive(Clone, Debug, Default)]
-pub struct Watch(Arc<Progress>);
+pub(super) struct Watch(Arc<Progress>);
 
 #[derive(Debug, Default)]
 struct Progress {
@@ -100,14 +100,13 @@ struct Progress {
 
 impl Watch {
     /// Sets the total amount of work.
-    pub fn expect(&self, all: usize) {
+    pub(super) fn expect(&self, all: usize) {
         self.0.done.store(0, Ordering::Relaxed);
         self.0.all.store(all, Ordering::Relaxed);
     }
 
     /// Reports progress. Returns false if the task was canceled.
-    #[allow(clippy::must_use_candidate, reason = "not all work can stop half-way")]
-    pub fn go_on(&self, more: usize) -> bool {
+    pub(super) fn go_on(&self, more: usize) -> bool {
         self.0.done.fetch_add(more, Ordering::Relaxed);
         !self.0.cancelled.load(Ordering::Relaxed)
     }
@@ -150,7 +149,7 @@ impl<T> Drop for Task<T> {
 }
 
 /// The answer of a task that is done; the task is then gone.
-pub(super) fn answer<T>(task: &mut Option<Task<T>>) -> Option<T> {
+pub(super) fn take_result<T>(task: &mut Option<Task<T>>) -> Option<T> {
     let answer = task.as_mut()?.take()?;
     *task = None;
     Some(answer)
@@ -164,14 +163,14 @@ mod tests {
     #[test]
     fn an_answer_comes_with_an_event_and_a_dropped_task_is_canceled() {
         let (sender, events) = channel();
-        let work = Work::Beside(sender);
+        let work = Work::Background(sender);
         let mut task = Some(work.start(|watch| {
             watch.expect(4);
             watch.go_on(1).then_some(7)
         }));
         assert!(matches!(events.recv().unwrap(), Event::Worked));
         assert_eq!(task.as_ref().unwrap().percent(), 25);
-        assert_eq!((answer(&mut task), task.is_none()), (Some(7), true));
+        assert_eq!((take_result(&mut task), task.is_none()), (Some(7), true));
 
         let (go, gone) = channel::<()>();
         let task = work.start(move |watch| {
@@ -191,7 +190,7 @@ mod tests {
         }));
         assert!(events.recv_timeout(Duration::from_millis(20)).is_err());
         assert!(!begun.load(Ordering::Relaxed));
-        answer(&mut task);
+        take_result(&mut task);
         assert!(matches!(events.recv().unwrap(), Event::Worked));
         assert!(begun.load(Ordering::Relaxed));
 

@@ -1,112 +1,126 @@
 //! The current state, and what the views share.
 
-use super::judged::Judged;
+use super::events::EventLog;
+use super::health::{self, Health, NodeCopy};
+use super::theme::Status;
 use super::time::{Here, Mark, SharedTimeline};
-use super::work::Work;
-use super::{Commands, Seen};
+use super::work::{Watch, Work};
+use crate::analysis::NodeHistory;
+use crate::error::Error;
 use crate::ids::Timestamp;
-use crate::image::{State, Stop, Timeline};
-use crate::log::Options;
+use crate::image::{State, Stop};
+use crate::log::{Options, ServerProperties};
 use crate::model::Kind;
 use crate::table::Table;
 use crate::tree::{Node, Note, Secrets, Sign, TopicsBy, Tree};
 use std::collections::HashSet;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 
+/// The files that are browsed.
+#[derive(Debug, Default)]
+pub(super) struct Input {
+    /// As the user gave them.
+    pub(super) paths: Vec<PathBuf>,
+    /// The copies below them, newest first; empty if there is only one.
+    pub(super) copies: Vec<NodeCopy>,
+    /// The `server.properties` files that were given or found beside the nodes.
+    pub(super) server_properties: Vec<ServerProperties>,
+    pub(super) options: Options,
+    /// None for a state without time travel.
+    pub(super) timeline: Option<SharedTimeline>,
+}
+
+/// A state that was read, or that a move in time led to.
 #[derive(Clone, Debug)]
 pub(super) struct Loaded {
     pub(super) state: Arc<State>,
-    /// Its position in the log.
     pub(super) here: Here,
     /// The nodes that the last step to it changed, and those above them.
     pub(super) changed: Arc<HashSet<Node>>,
     /// A mark that was set on the way.
     pub(super) mark: Option<Mark>,
-    pub(super) said: Option<&'static str>,
-    /// Its diagnosis, if it has been shown before.
-    pub(super) judged: Option<Arc<Judged>>,
-    /// The timeline; set only on the first load.
-    pub(super) timeline: Option<(SharedTimeline, Options)>,
+    pub(super) message: Option<&'static str>,
+    /// Its diagnosis, if that is known already.
+    pub(super) health: Option<Arc<Health>>,
+    /// Set when the files were opened, and not after a move.
+    pub(super) input: Option<Arc<Input>>,
+    /// The history of its log, if that is known already.
+    pub(super) events: Option<Arc<EventLog>>,
 }
 
 impl Loaded {
-    /// A state by itself.
+    /// A state without time travel.
     pub(super) fn new(state: Arc<State>) -> Self {
+        let here = Here::alone(&state);
         Self {
-            here: Here::alone(&state),
+            here,
             changed: Arc::default(),
             mark: None,
-            said: None,
-            judged: None,
-            timeline: None,
+            message: None,
+            health: None,
+            input: None,
+            events: None,
             state,
         }
     }
 
-    /// The state that a timeline was opened at.
-    pub(super) fn first(timeline: Timeline, stop: Stop) -> Self {
-        let options = timeline.options().clone();
-        Self {
-            // Nobody has moved yet.
-            changed: Arc::default(),
-            timeline: Some((Arc::new(Mutex::new(timeline)), options)),
-            ..Self::at(stop)
-        }
+    /// Reads `copy`, or else the newest copy below the paths.
+    pub(super) fn open(
+        paths: &[PathBuf],
+        copy: Option<&Path>,
+        options: &Options,
+        watch: &Watch,
+    ) -> Result<Self, Error> {
+        let (stop, input) = health::open(paths, copy, options, watch)?;
+        Ok(Self { here: Here::of(&stop), input: Some(Arc::new(input)), ..Self::new(Arc::new(stop.state)) })
     }
 
     /// The state at another moment.
     pub(super) fn at(stop: Stop) -> Self {
-        let here = Here::of(&stop);
-        let tree = Tree::new(&stop.state, Secrets::Masked);
-        let changed = Arc::new(tree.changed(&stop.effects.changes));
-        let state = Arc::new(stop.state);
-        Self { here, changed, mark: None, said: None, judged: None, timeline: None, state }
+        let changed = Arc::new(Tree::new(&stop.state, Secrets::Masked).changed(&stop.effects.changes));
+        Self { here: Here::of(&stop), changed, ..Self::new(Arc::new(stop.state)) }
     }
 }
 
-/// What is the same for every state being shown.
-#[derive(Clone)]
-pub(super) struct Given {
+/// What stays the same whichever state is shown.
+#[derive(Clone, Debug)]
+pub(super) struct Settings {
     pub(super) secrets: Secrets,
-    /// Whether a key may show them.
+    /// Whether a key may show secrets.
     pub(super) may_reveal: bool,
-    /// Starts what may take longer than a frame.
     pub(super) work: Work,
-    /// Runs the commands of `kraftlens`.
-    pub(super) commands: Arc<dyn Commands>,
+    /// The options that a command needs to read the files as the browser does.
+    pub(super) flags: Vec<String>,
     /// The current time, if ages are shown.
     pub(super) now: Option<Timestamp>,
 }
 
-impl std::fmt::Debug for Given {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Given").finish_non_exhaustive()
-    }
-}
-
-/// A state on the screen. Views are given it with each call and keep nothing that borrows from it.
+/// The state on the screen. Views are given it with each call and keep nothing that borrows from it. It is cheap to
+/// clone for a background task.
+#[derive(Clone)]
 pub(super) struct World {
     pub(super) state: Arc<State>,
+    pub(super) input: Arc<Input>,
     pub(super) secrets: Secrets,
     /// The diagnosis, once it is ready.
-    pub(super) judged: Option<Arc<Judged>>,
-    /// Whether other moments take over this diagnosis. Only for random keys, where audits would take most of the time.
-    pub(super) keeps_diagnosis: bool,
+    pub(super) health: Option<Arc<Health>>,
+    /// The history of the whole log, once it is ready.
+    pub(super) events: Option<Arc<EventLog>>,
     /// Starts what may take longer than a frame.
     pub(super) work: Work,
-    /// Runs the commands of `kraftlens`.
-    pub(super) commands: Arc<dyn Commands>,
-    /// The current time, if ages are shown.
-    pub(super) now: Option<Timestamp>,
-    /// Its position in the log.
+    /// The position of the state in the log.
     pub(super) here: Here,
     /// The nodes that the last step changed, and those above them.
     pub(super) changed: Arc<HashSet<Node>>,
     /// The point in time that diffs compare with.
     pub(super) mark: Option<Mark>,
-    /// How it was read: other paths are read so too.
-    pub(super) options: Options,
+    /// Grows whenever a background result is added, so that views can catch up.
+    pub(super) revision: usize,
     sheets: Arc<[OnceLock<Arc<Sheet>>; Kind::ALL.len()]>,
+    node_history: Arc<OnceLock<NodeHistory>>,
+    /// Held while a node history is read. It is shared with other moments.
+    replay: Arc<Mutex<()>>,
 }
 
 impl std::fmt::Debug for World {
@@ -116,71 +130,60 @@ impl std::fmt::Debug for World {
 }
 
 impl World {
-    pub(super) fn new(loaded: Loaded, given: Given) -> Self {
-        let Loaded { state, here, changed, mark, said: _, judged, timeline } = loaded;
-        let Given { secrets, work, commands, now, .. } = given;
+    pub(super) fn new(loaded: Loaded, settings: &Settings) -> Self {
+        let Loaded { state, here, changed, mark, health, input, events, .. } = loaded;
         Self {
-            judged,
-            keeps_diagnosis: false,
             state,
-            secrets,
-            work,
-            commands,
-            now,
+            input: input.unwrap_or_default(),
+            events,
+            secrets: settings.secrets,
+            health,
+            work: settings.work.clone(),
             here,
             changed,
             mark,
-            options: timeline.map(|(_, options)| options).unwrap_or_default(),
+            revision: 0,
             sheets: Arc::default(),
-        }
-    }
-
-    /// The state, to be looked at in another way.
-    pub(super) fn loaded(&self) -> Loaded {
-        Loaded {
-            state: self.state.clone(),
-            here: self.here.clone(),
-            changed: self.changed.clone(),
-            mark: self.mark.clone(),
-            said: None,
-            judged: self.judged.clone(),
-            timeline: None,
+            node_history: Arc::default(),
+            replay: Arc::default(),
         }
     }
 
     /// Another moment of the same log.
     pub(super) fn moved(&self, loaded: Loaded) -> Self {
-        let given = Given {
-            secrets: self.secrets,
-            may_reveal: false,
-            work: self.work.clone(),
-            commands: self.commands.clone(),
-            now: self.now,
-        };
-        let mark = loaded.mark.clone().or_else(|| self.mark.clone());
-        let judged = if self.keeps_diagnosis { self.judged.clone() } else { loaded.judged.clone() };
-        Self { mark, judged, options: self.options.clone(), ..Self::new(loaded, given) }
-    }
-
-    /// The same state at a later end of the log.
-    pub(super) fn grown(&mut self, state: Arc<State>, here: &Here) {
-        self.state = state;
-        self.here = here.clone();
-    }
-
-    /// The state for commands to run against.
-    pub(super) fn seen(&self) -> Seen {
-        Seen {
-            state: self.state.clone(),
-            moment: (!self.here.is_end).then_some(self.here.offset),
-            secrets: self.secrets,
+        let Loaded { state, here, changed, mark, health, .. } = loaded;
+        let mark = mark.or_else(|| self.mark.clone());
+        Self {
+            state,
+            here,
+            changed,
+            mark,
+            health,
+            sheets: Arc::default(),
+            node_history: Arc::default(),
+            ..self.clone()
         }
     }
 
-    /// The sign beside a node.
-    pub(super) fn sign(&self, note: &Note) -> Option<Sign> {
-        let is_stopped = self.judged.as_ref().is_some_and(|judged| judged.is_stopped());
-        note.sign.filter(|sign| !is_stopped || *sign == Sign::Decommissioned)
+    pub(super) fn with_secrets(&self, secrets: Secrets) -> Self {
+        Self { secrets, events: None, sheets: Arc::default(), ..self.clone() }
+    }
+
+    /// Whether the cluster was shut down, so that fenced brokers and offline partitions are expected.
+    pub(super) fn is_stopped(&self) -> bool {
+        self.health.as_ref().is_some_and(|health| health.is_stopped)
+    }
+
+    /// The state of a node, given its note.
+    pub(super) fn status(&self, note: &Note) -> Status {
+        let sign = note.sign.filter(|sign| !self.is_stopped() || *sign == Sign::Decommissioned);
+        sign.map_or(Status::Plain, Status::from)
+    }
+
+    /// The position of the open copy in [`Input::copies`].
+    pub(super) fn copy_index(&self) -> Option<usize> {
+        let path = self.state.image().log().path();
+        self.input.copies.iter().position(|copy| copy.path == path)
     }
 
     pub(super) fn tree(&self) -> Tree<'_> {
@@ -188,38 +191,32 @@ impl World {
     }
 
     /// Prefers a topic's by-name node to its by-id node.
-    pub(super) fn familiar(&self, node: Node) -> Node {
-        familiar(&self.state, node)
+    pub(super) fn by_name(&self, node: Node) -> Node {
+        let topics = self.state.image().topics();
+        let is_named = |id| topics.by_id(id).is_some_and(|topic| topics.is_named(topic));
+        match node {
+            Node::Topic(_, id) if is_named(id) => Node::Topic(TopicsBy::Name, id),
+            Node::Partition(_, id, n) if is_named(id) => Node::Partition(TopicsBy::Name, id, n),
+            node => node,
+        }
     }
 
-    /// The table of a kind, when it has been made.
-    pub(super) fn sheet(&self, kind: Kind) -> Option<Arc<Sheet>> {
+    /// Replays the log for the past of the nodes, once per state. Slow, so call it from a task. None if canceled.
+    pub(super) fn node_history(&self, watch: &Watch) -> Option<&NodeHistory> {
+        // A replay cannot be interrupted, so those of moments that were left meanwhile must not even start.
+        let _alone = self.node_history.get().is_none().then(|| self.replay.lock());
+        watch.go_on(0).then(|| self.node_history.get_or_init(|| NodeHistory::read(self.state.image())))
+    }
+
+    /// The table of a kind, if it has been built.
+    pub(super) fn cached_sheet(&self, kind: Kind) -> Option<Arc<Sheet>> {
         self.sheets.get(kind as usize)?.get().cloned()
     }
 
     /// Builds and caches the table of a kind. Slow, so call it from a task.
-    pub(super) fn sheet_maker(&self, kind: Kind) -> impl Fn() -> Arc<Sheet> + Send + use<> {
-        let (sheets, state, secrets) = (self.sheets.clone(), self.state.clone(), self.secrets);
-        move || {
-            let make = || Arc::new(Sheet::of(state.clone(), secrets, kind));
-            match sheets.get(kind as usize) {
-                Some(sheet) => sheet.get_or_init(make).clone(),
-                None => make(),
-            }
-        }
-    }
-}
-
-pub(super) fn familiar(state: &State, node: Node) -> Node {
-    let topics = state.image().topics();
-    let named = |id| {
-        let name = topics.by_id(id).map(|topic| topic.name());
-        name.and_then(|name| topics.by_name(name)).is_some_and(|topic| topic.id() == id)
-    };
-    match node {
-        Node::Topic(_, id) if named(id) => Node::Topic(TopicsBy::Name, id),
-        Node::Partition(_, id, n) if named(id) => Node::Partition(TopicsBy::Name, id, n),
-        node => node,
+    pub(super) fn sheet(&self, kind: Kind) -> Arc<Sheet> {
+        let build = || Arc::new(Sheet::build(self.state.clone(), self.secrets, kind));
+        self.sheets.get(kind as usize).map_or_else(build, |sheet| sheet.get_or_init(build).clone())
     }
 }
 
@@ -233,7 +230,7 @@ self_cell::self_cell!(
 );
 
 impl Sheet {
-    fn of(state: Arc<State>, secrets: Secrets, kind: Kind) -> Self {
+    fn build(state: Arc<State>, secrets: Secrets, kind: Kind) -> Self {
         let sheet = Self::new(state, |state| Table::new(state, kind, secrets == Secrets::Revealed));
         // Warm the shared caches here, off the UI thread.
         sheet.with_dependent(|_, table| {

@@ -1,8 +1,6 @@
 //! `shell`: the prompt of Kafka's metadata shell, and its commands one at a time.
 
 pub(crate) mod complete;
-#[cfg(feature = "tui")]
-mod inside;
 mod kafka;
 mod ours;
 mod prompt;
@@ -15,8 +13,6 @@ use crate::source::STDIN;
 use crate::tree::{ShellTree, Tree};
 use clap::Args;
 use complete::Candidates;
-#[cfg(feature = "tui")]
-pub(crate) use inside::Inside;
 use kafka::KafkaShell;
 use ours::OurShell;
 use std::ffi::OsString;

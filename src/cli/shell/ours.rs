@@ -36,8 +36,6 @@ pub(super) struct OurShell<'a> {
     state: &'a State,
     at: String,
     command: clap::Command,
-    /// What the prompt has besides.
-    own: Vec<Own>,
 }
 
 /// A command of the prompt alone: name, arguments, and what it does.
@@ -45,26 +43,7 @@ type Own = (&'static str, &'static str, &'static str);
 
 impl<'a> OurShell<'a> {
     pub(super) fn new(path: PathBuf, common: &'a Common, state: &'a State) -> Self {
-        Self { path, common, state, at: "/".to_owned(), command: cli::prompt_command(), own: PROMPT.to_vec() }
-    }
-
-    /// The variant for the browser, where `history` always means an object's history.
-    #[cfg(feature = "tui")]
-    pub(super) fn in_browser(mut self) -> Self {
-        self.own.retain(|(name, ..)| *name != "history");
-        self
-    }
-
-    /// In another directory, as [`Tree::path`] writes it.
-    #[cfg(feature = "tui")]
-    pub(super) fn at(self, path: &str) -> Self {
-        Self { at: path.to_owned(), ..self }
-    }
-
-    /// Whether only the prompt has a command of this name.
-    #[cfg(feature = "tui")]
-    pub(super) fn has(name: &str) -> bool {
-        PROMPT.iter().any(|(own, ..)| *own == name)
+        Self { path, common, state, at: "/".to_owned(), command: cli::prompt_command() }
     }
 
     fn tree(&self) -> Tree<'a> {
@@ -74,7 +53,7 @@ impl<'a> OurShell<'a> {
     fn names(&self) -> Vec<&str> {
         let all = self.command.get_subcommands().map(clap::Command::get_name);
         let mut names: Vec<&str> = all.filter(|name| !ABSENT.contains(name)).collect();
-        names.extend(self.own.iter().map(|(name, ..)| *name));
+        names.extend(PROMPT.iter().map(|(name, ..)| *name));
         names.sort_unstable();
         names.dedup();
         names
@@ -100,7 +79,7 @@ impl<'a> OurShell<'a> {
     fn help(&self, name: Option<&String>, console: &mut Console<'_>) -> Said {
         let Some(name) = name else {
             for name in self.names() {
-                let own = self.own.iter().find(|(own, ..)| *own == name);
+                let own = PROMPT.iter().find(|(own, ..)| *own == name);
                 let about = match own {
                     Some((_, _, about)) => (*about).to_owned(),
                     None => {
@@ -114,7 +93,7 @@ impl<'a> OurShell<'a> {
             writeln!(console.out, "\nOmit PATH here. Tab completes; `COMMAND --help` explains one.")?;
             return Ok(After::Done);
         };
-        if let Some((name, arguments, about)) = self.own.iter().find(|(own, ..)| own == name) {
+        if let Some((name, arguments, about)) = PROMPT.iter().find(|(own, ..)| own == name) {
             let usage = format!("{name} {arguments}");
             writeln!(console.out, "{about}\n\nUsage: {}", usage.trim_end())?;
             return Ok(After::Done);
@@ -211,7 +190,7 @@ impl Commands for OurShell<'_> {
             return Ok(After::Done);
         };
         let asks_help = arguments.iter().any(|word| word == "--help" || word == "-h");
-        let own = self.own.iter().find(|(own, ..)| own == name);
+        let own = PROMPT.iter().find(|(own, ..)| own == name);
         if asks_help && own.is_some() {
             return self.help(Some(name), console);
         }
@@ -244,7 +223,7 @@ impl Commands for OurShell<'_> {
                     None => Err(usage("man takes the name of a command")),
                 }
             }
-            "history" if self.own.iter().any(|(name, ..)| *name == "history") => {
+            "history" if PROMPT.iter().any(|(name, ..)| *name == "history") => {
                 match self.history(words, lines, console) {
                     Some(said) => said,
                     None if self.command.find_subcommand("history").is_some() => self.command_line(words, console),

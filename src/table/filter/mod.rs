@@ -46,11 +46,7 @@ impl Filter {
     /// case unless `text` contains an uppercase letter. `topic-3` also finds a partition. A glob must match the whole
     /// value.
     pub fn containing(text: &str, kind: Kind) -> Self {
-        let fields: Vec<_> = match kind {
-            // The first field is the topic name.
-            Kind::Topic | Kind::Partition => kind.fields().take(1).collect(),
-            _ => kind.fields().filter(|field| field.usual).collect(),
-        };
+        let fields = searched_fields(kind);
         if let Some(glob) = Pattern::new(text) {
             let matches = |field| Expression::Test(Test::Matches(field, Matcher::Glob(glob.clone())));
             return Self(Expression::Any(fields.into_iter().map(matches).collect()));
@@ -67,6 +63,12 @@ impl Filter {
         Self(Expression::Any([anywhere].into_iter().chain(one_partition).collect()))
     }
 
+    /// A search for a regular expression, in the same columns as [`Filter::containing`].
+    pub fn matching(regex: &regex::Regex, kind: Kind) -> Self {
+        let matches = |field| Expression::Test(Test::Matches(field, Matcher::Regex(regex.clone())));
+        Self(Expression::Any(searched_fields(kind).into_iter().map(matches).collect()))
+    }
+
     /// The result of the filters for all partitions of `object`'s topic, or `None` if it depends on the partition.
     pub(super) fn keep_alike<'a>(filters: &[Self], table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
         all_of(filters.iter().map(|filter| filter.0.holds_alike(table, object)))
@@ -75,6 +77,23 @@ impl Filter {
     /// Whether a row is kept.
     pub fn keeps<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
         self.0.holds(table, object)
+    }
+}
+
+impl std::ops::Not for Filter {
+    type Output = Self;
+
+    fn not(self) -> Self {
+        Self(Expression::Not(Box::new(self.0)))
+    }
+}
+
+/// The fields that a search without a field name looks at.
+fn searched_fields(kind: Kind) -> Vec<&'static Field> {
+    match kind {
+        // The first field is the topic name.
+        Kind::Topic | Kind::Partition => kind.fields().take(1).collect(),
+        _ => kind.fields().filter(|field| field.usual).collect(),
     }
 }
 

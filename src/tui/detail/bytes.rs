@@ -22,7 +22,7 @@ use crate::tui::fit::cut_start;
 use crate::tui::keys::{Command, moved};
 use crate::tui::list::List;
 use crate::tui::pen::Canvas;
-use crate::tui::theme::Role;
+use crate::tui::theme;
 use ratatui::style::Modifier;
 use std::ops::Range;
 
@@ -116,9 +116,9 @@ impl Bytes {
             Self { at, place, start, bytes, fields, list: List::default(), cursor: 0, top: 0, shape: Shape::default() };
         // Start at the payload, not the frame.
         let first = pane.fields.iter().position(|field| field.is_data);
-        pane.list.settle(pane.fields.len(), 0);
+        pane.list.fit(pane.fields.len(), 0);
         pane.list.begin_at(first.unwrap_or(0));
-        pane.choose(pane.list.cursor());
+        pane.select(pane.list.cursor());
         Some(pane)
     }
 
@@ -149,18 +149,18 @@ impl Bytes {
         Some(facts)
     }
 
-    fn choose(&mut self, field: usize) {
-        self.list.choose(field);
-        let chosen = self.fields.get(self.list.cursor());
-        self.cursor = chosen.map_or(0, |field| field.span.start);
+    fn select(&mut self, field: usize) {
+        self.list.select(field);
+        let selected = self.fields.get(self.list.cursor());
+        self.cursor = selected.map_or(0, |field| field.span.start);
     }
 
     /// Goes to a byte, and with it to the field that it belongs to.
-    fn choose_byte(&mut self, byte: usize) {
+    fn select_byte(&mut self, byte: usize) {
         self.cursor = byte.min(self.bytes.len().saturating_sub(1));
         let inside = |field: &Field| !field.has_parts && field.span.contains(&self.cursor);
         if let Some(field) = self.fields.iter().position(inside) {
-            self.list.choose(field);
+            self.list.select(field);
         }
     }
 
@@ -168,10 +168,10 @@ impl Bytes {
     pub(super) fn act(&mut self, command: Command, height: usize) -> bool {
         match command {
             Command::Left if self.cursor == 0 => return false,
-            Command::Left => self.choose_byte(self.cursor.saturating_sub(1)),
-            Command::Right => self.choose_byte(self.cursor.saturating_add(1)),
+            Command::Left => self.select_byte(self.cursor.saturating_sub(1)),
+            Command::Right => self.select_byte(self.cursor.saturating_add(1)),
             _ => match moved(command, height / 2) {
-                Some(by) => self.choose(self.list.cursor().saturating_add_signed(by)),
+                Some(by) => self.select(self.list.cursor().saturating_add_signed(by)),
                 None => return false,
             },
         }
@@ -181,8 +181,8 @@ impl Bytes {
     /// A click on a field or on a byte.
     pub(super) fn click(&mut self, (column, line): (usize, usize)) {
         if (1..=self.shape.fields).contains(&line) {
-            if self.list.choose_line(line.saturating_sub(1)) {
-                self.choose(self.list.cursor());
+            if self.list.select_line(line.saturating_sub(1)) {
+                self.select(self.list.cursor());
             }
             return;
         }
@@ -191,7 +191,7 @@ impl Bytes {
         let place = inside.and_then(|x| x.checked_div(3));
         if let (Some(place), Some(row)) = (place.filter(|at| *at < self.shape.each), row) {
             let row = self.top.saturating_add(row);
-            self.choose_byte(row.saturating_mul(self.shape.each).saturating_add(place));
+            self.select_byte(row.saturating_mul(self.shape.each).saturating_add(place));
         }
     }
 
@@ -214,33 +214,33 @@ impl Bytes {
         let left = room.saturating_sub(self.fields.len());
         let rows = all.min(left.max(room / 2)).max(1);
         self.shape = Shape { each, rows, fields: room.saturating_sub(rows) };
-        self.list.settle(self.fields.len(), self.shape.fields);
+        self.list.fit(self.fields.len(), self.shape.fields);
         let row = self.cursor.checked_div(each).unwrap_or(0);
         let lowest = row.saturating_sub(rows.saturating_sub(1));
         self.top = self.top.clamp(lowest, row).min(all.saturating_sub(rows));
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>) {
-        let (faint, text) = (canvas.style(Role::Faint), canvas.style(Role::Text));
-        canvas.line(0).write(&self.place, faint);
+        let (dim, text) = (theme::DIM, theme::TEXT);
+        canvas.line(0).write(&self.place, dim);
         self.draw_fields(canvas);
         let line = self.shape.fields.saturating_add(1);
-        let chosen = self.fields.get(self.list.cursor());
-        let span = chosen.map_or(0..0, |field| field.span.clone());
+        let selected = self.fields.get(self.list.cursor());
+        let span = selected.map_or(0..0, |field| field.span.clone());
         let from = self.start.saturating_add(span.start as u64);
         let length = counted(span.len() as u64, "byte", "bytes");
         let mut pen = canvas.line(line);
-        pen.write(&format!("── {length} at {from} "), faint);
+        pen.write(&format!("── {length} at {from} "), dim);
         let rest = pen.left();
-        pen.write(&"─".repeat(rest), faint);
-        let lit = canvas.theme.chosen(canvas.focused);
+        pen.write(&"─".repeat(rest), dim);
+        let lit = theme::selection(theme::Status::Plain, canvas.focus);
         let digits = self.digits();
         let rows = self.bytes.chunks(self.shape.each).enumerate();
         for (line, (row, bytes)) in (line.saturating_add(1)..).zip(rows.skip(self.top)).take(self.shape.rows) {
             let first = row.saturating_mul(self.shape.each);
             let mut pen = canvas.line(line);
             let position = self.start.saturating_add(first as u64).to_string();
-            pen.write_cell(&position, digits, true, faint);
+            pen.write_cell(&position, digits, true, dim);
             pen.skip(GAP);
             for (at, byte) in (first..).zip(bytes) {
                 let mut style = if span.contains(&at) { lit } else { text };
@@ -263,13 +263,13 @@ impl Bytes {
                     None => '*',
                 };
                 let letters: String = bytes.iter().map(letter).collect();
-                pen.write(&letters, faint);
+                pen.write(&letters, dim);
             }
         }
     }
 
     fn draw_fields(&self, canvas: &mut Canvas<'_>) {
-        let (label, text) = (canvas.style(Role::Label), canvas.style(Role::Text));
+        let (label, text) = (theme::DIM, theme::TEXT);
         let shown = || {
             let all = self.fields.iter().enumerate();
             all.skip(self.list.top()).take(self.shape.fields)
@@ -284,7 +284,7 @@ impl Bytes {
             pen.skip(GAP);
             pen.write(&field.says, text);
             if at == self.list.cursor() {
-                canvas.choose(line);
+                canvas.select(line);
             }
         }
     }

@@ -1,29 +1,36 @@
-//! The detail pane, with three pages: fields, raw record and history.
+//! The details of the selection: a summary, all fields, its history, or the bytes of its record.
 
 mod bytes;
-mod facts;
 mod history;
 
-use super::keys::{Command, moved};
+use super::keys::Command;
+use super::pager::{Pager, field_rows};
 use super::pen::Canvas;
-use super::views::{Object, Step};
+use super::theme;
+use super::views::{Object, Step, Target};
+use super::work::{Task, Watch, take_result};
 use super::world::World;
-use crate::model::{Derived, Fields, Query, TopicNames, origin_fields};
+use crate::model::{Derived, Query, TopicNames, origin_fields};
+use crate::page::{Page, Row, Tone};
 use crate::record::Text;
 use crate::record_text::look;
 use crate::source::RecordRef;
-use crate::text::escape;
-use crate::tree::{Node, Tree};
+use crate::text::{Thousands, escape};
+use crate::tree::Node;
 use bytes::Bytes;
-use history::Changes;
+
+/// The most entries of a directory that are listed.
+const MAX_CHILDREN: usize = 100;
 
 /// What the pane shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Page {
+pub(super) enum Section {
     #[default]
-    Facts,
-    Bytes,
+    Summary,
+    /// Also the empty and derived fields.
+    AllFields,
     History,
+    Bytes,
 }
 
 #[derive(Debug)]
@@ -33,228 +40,215 @@ pub(super) struct Detail {
     pub(super) path: String,
     /// The record that set it.
     pub(super) record: Option<RecordRef>,
-    page: Page,
-    facts: facts::Text,
+    /// What is loaded or loading; None while the pane is hidden.
+    section: Option<Section>,
+    task: Option<Task<Page>>,
+    pager: Pager,
     bytes: Option<Bytes>,
-    history: Option<Changes>,
+    had_focus: bool,
 }
 
 impl Detail {
-    pub(super) fn of(object: Object, world: &World) -> Self {
-        let tree = world.tree();
-        let (path, record, mut facts) = match &object {
-            Object::Node(node) => {
-                let why = tree.why_offline(node);
-                let facts = why.map_or_else(Fields::new, |why| Fields::new().with("why offline", why));
-                (tree.path(node), tree.record(node), facts.and(about(&tree, node)))
-            }
-            Object::About(about) => (about.path.clone(), about.record, about.facts.clone()),
-            Object::Record(at) => {
-                let facts = Bytes::facts(&world.state, *at, world.secrets);
-                (path_of(*at, world), Some(*at), facts.unwrap_or_default())
-            }
+    pub(super) fn new(object: Object, world: &World) -> Self {
+        let (path, record) = match &object {
+            Object::Node(node) => (world.tree().path(node), world.tree().record(node)),
+            Object::About(about) => (about.path.clone(), about.record),
+            Object::Record(at) => match world.state.image().log().origin(*at) {
+                Some(origin) if !origin.in_checkpoint => (format!("offset {}", origin.offset), Some(*at)),
+                _ => (format!("a record of a snapshot, at byte {}", at.position()), Some(*at)),
+            },
         };
-        let origin = record.and_then(|at| origin_fields(world.state.image(), at));
-        if let Some(origin) = origin.filter(|_| facts.get("setBy").is_none()) {
-            facts.add("setBy", origin);
-        }
-        Self {
-            path: escape(&path).into_owned(),
-            record,
-            page: Page::Facts,
-            facts: facts::Text::new(&facts),
-            bytes: None,
-            history: None,
-            object,
-        }
+        let path = escape(&path).into_owned();
+        Self { object, path, record, section: None, task: None, pager: Pager::default(), bytes: None, had_focus: false }
     }
 
-    pub(super) fn text(&self) -> String {
-        self.facts.copied()
+    /// The escaped text for the clipboard: the selected value while the pane has the focus, else the summary.
+    pub(super) fn text(&self, focused: bool, world: &World) -> String {
+        let node_value = match &self.object {
+            Object::Node(node @ Node::Object(_)) => world.tree().object(node).and_then(|object| object.get("value")),
+            _ => None,
+        };
+        let revealed = node_value.map(|value| if world.tree().reveals() { value.revealed() } else { value });
+        let selected = self.pager.selected_value().filter(|_| focused);
+        selected.or_else(|| revealed.map(|value| escape(&value.inline()).into_owned())).unwrap_or_else(|| {
+            Pager::new(describe(&self.object, false, world, &Watch::default()).unwrap_or_default()).text()
+        })
     }
 
     /// The equivalent command without PATH, if there is one.
     pub(super) fn command_line(&self, world: &World) -> Option<Vec<String>> {
-        let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
-        let path = match &self.object {
-            Object::Node(node) => Some(world.tree().path(node)),
-            Object::About(_) | Object::Record(_) => None,
-        };
-        let is_record = matches!(self.object, Object::Record(_));
-        match (self.page, &path) {
-            (Page::Facts, Some(path)) => return Some(words(&["cat", path])),
-            (Page::History, Some(path)) => return Some(words(&["history", path])),
-            (Page::History, None) => {
-                let object = match &self.object {
-                    Object::Record(at) => object_of(*at, world)?,
-                    Object::About(about) => about.path.clone(),
-                    Object::Node(_) => return None,
-                };
-                return Some(words(&["history", &object]));
+        let arguments = match (self.section?, &self.object) {
+            (Section::History, _) => vec!["history".to_owned(), self.subject(world)?],
+            (Section::Bytes, _) | (_, Object::Record(_)) => {
+                // All records of a snapshot share one offset.
+                let origin = world.state.image().log().origin(self.record?).filter(|origin| !origin.in_checkpoint)?;
+                let offset = origin.offset.to_string();
+                let raw = (self.section == Some(Section::Bytes)).then_some("--raw");
+                ["records", "--from", &offset, "--to", &offset].into_iter().chain(raw).map(str::to_owned).collect()
             }
-            (Page::Facts, None) if !is_record => return None,
-            (Page::Facts | Page::Bytes, _) => {}
-        }
-        // All records of a snapshot share one offset.
-        let origin = world.state.image().log().origin(self.record?);
-        let offset = origin.filter(|origin| !origin.in_checkpoint)?.offset;
-        let offset = offset.to_string();
-        let mut line: Vec<String> = words(&["records", "--from", &offset, "--to", &offset]);
-        if self.page == Page::Bytes {
-            line.push("--raw".to_owned());
-        }
-        Some(line)
-    }
-
-    /// The title of the pane.
-    pub(super) fn title(&self, height: usize) -> String {
-        let (name, count) = match self.page {
-            Page::Facts => ("details", self.facts.seen(height)),
-            Page::Bytes => ("bytes", None),
-            Page::History => ("history", self.history.as_ref().and_then(Changes::count)),
+            (_, Object::Node(node)) => vec!["cat".to_owned(), world.tree().path(node)],
+            (_, Object::About(_)) => return None,
         };
-        match count {
-            Some(count) => format!("{name}: {count}"),
-            None => name.to_owned(),
+        Some(arguments)
+    }
+
+    pub(super) fn title(&self) -> String {
+        let name = match (self.section.unwrap_or_default(), &self.object) {
+            (Section::Summary | Section::AllFields, Object::About(about)) => &escape(&about.title),
+            (Section::Summary, _) => "Details",
+            (Section::AllFields, _) => "All fields",
+            (Section::History, _) => "History",
+            (Section::Bytes, _) => "Bytes",
+        };
+        match self.task.as_ref().map(Task::percent) {
+            Some(percent @ 1..) => format!("{name} … {percent}%"),
+            _ => name.to_owned(),
         }
     }
 
-    /// Whether it waits for background work.
     pub(super) fn is_busy(&self) -> bool {
-        self.page == Page::History && self.history.as_ref().is_some_and(Changes::is_busy)
+        self.task.is_some()
     }
 
-    /// Switches to a page and fits it to the pane. Pages load lazily; leaving the history cancels its task.
-    pub(super) fn settle(&mut self, page: Page, world: &World, size: (usize, usize)) {
-        self.page = page;
-        match page {
-            Page::Facts => {
-                self.facts.fold(size.0);
-                self.facts.scroll(0, size.1);
-            }
-            Page::Bytes => {
-                if self.bytes.is_none() {
-                    let record = self.record;
-                    self.bytes = record.and_then(|at| Bytes::of(&world.state, at, world.secrets));
-                }
-                if let Some(bytes) = &mut self.bytes {
-                    bytes.fit(size);
-                }
-            }
-            Page::History => {
-                if self.history.is_none() {
-                    self.history = self.query(world).map(|query| Changes::of(query, world));
-                }
-                if let Some(history) = &mut self.history {
-                    history.fit(size);
-                }
-            }
+    /// The first line on the screen, and how many there are.
+    pub(super) fn extent(&self) -> (usize, usize) {
+        (self.pager.list.top(), self.pager.list.len())
+    }
+
+    /// Loads a section in the background if it is not the current one, and fits it to the pane.
+    pub(super) fn update(&mut self, section: Section, focused: bool, world: &World, size: (usize, usize)) {
+        if self.section.replace(section) != Some(section) {
+            (self.pager, self.bytes, self.task, self.had_focus) = (Pager::default(), None, None, false);
+            self.load(section, world);
         }
-        if page != Page::History && self.history.as_ref().is_some_and(Changes::is_busy) {
-            self.history = None;
+        if let Some(page) = take_result(&mut self.task) {
+            self.pager = Pager::new(page);
+        }
+        self.pager.fit(size);
+        if self.task.is_none() && focused && !std::mem::replace(&mut self.had_focus, true) {
+            self.pager.select_first_link(size.1);
+        }
+        if let Some(bytes) = &mut self.bytes {
+            bytes.fit(size);
         }
     }
 
-    /// The object whose history is shown.
-    fn query(&self, world: &World) -> Option<Query> {
-        match &self.object {
-            Object::Node(node) => Some(Query::path(&world.tree().path(node))),
-            Object::About(about) => Some(Query::path(&about.path)),
-            Object::Record(at) => object_of(*at, world)?.parse().ok(),
-        }
+    fn load(&mut self, section: Section, world: &World) {
+        let (object, shared) = (self.object.clone(), world.clone());
+        let missing = match (section, self.record) {
+            (Section::Summary | Section::AllFields, _) => {
+                let all = section == Section::AllFields;
+                self.task = Some(world.work.start(move |watch| describe(&object, all, &shared, watch)));
+                return;
+            }
+            (Section::History, _) => match self.subject(world).and_then(|subject| parse_query(&subject)) {
+                Some(query) => {
+                    self.task = Some(world.work.start(move |watch| history::load(query, &shared, watch)));
+                    return;
+                }
+                None => "It has no history: select a single object.",
+            },
+            (Section::Bytes, Some(at)) => {
+                self.bytes = Bytes::of(&world.state, at, world.secrets);
+                "Too large to show here: see `kraftlens records --raw`."
+            }
+            (Section::Bytes, None) => "It has no record: select something inside it.",
+        };
+        let mut page = Page::default();
+        page.line(missing, Tone::Quiet);
+        self.pager = Pager::new(page);
+    }
+
+    /// The object whose history is shown, as `kraftlens history` takes it.
+    fn subject(&self, world: &World) -> Option<String> {
+        let subject = match &self.object {
+            Object::Node(node) => world.tree().path(node),
+            Object::About(about) => about.path.clone(),
+            Object::Record(at) => {
+                let names = TopicNames::of(world.state.image());
+                look(world.state.image().log(), *at, &names, |step| match &step.about().id {
+                    Some(id) => id.path(step.about().topic.map(Text::to_str).as_deref()),
+                    None => step.about().query(),
+                })?
+            }
+        };
+        Some(subject).filter(|subject| !subject.is_empty())
     }
 
     /// Handles a command; None if it does not apply.
     pub(super) fn act(&mut self, command: Command, height: usize) -> Option<Step> {
-        let was_used = match (self.page, &mut self.bytes, &mut self.history) {
-            (Page::Bytes, Some(bytes), _) => {
-                if command == Command::Open {
-                    return Some(Step::Record(bytes.record()));
-                }
-                bytes.act(command, height)
-            }
-            (Page::History, _, Some(history)) => {
-                if command == Command::Open
-                    && let Some(offset) = history.chosen()
-                {
-                    return Some(Step::Offset(offset));
-                }
-                history.act(command, height)
-            }
-            _ => {
-                let by = moved(command, height);
-                self.facts.scroll(by.unwrap_or(0), height);
-                by.is_some()
-            }
-        };
-        was_used.then_some(Step::Stay)
-    }
-
-    /// A click on a place inside, in columns and lines from its top left.
-    pub(super) fn click(&mut self, at: (usize, usize)) {
-        match (self.page, &mut self.bytes, &mut self.history) {
-            (Page::Bytes, Some(bytes), _) => bytes.click(at),
-            (Page::History, _, Some(history)) => history.click(at.1),
-            _ => {}
+        match &mut self.bytes {
+            Some(bytes) if command == Command::Open => Some(Step::Go(Target::Record(bytes.record()))),
+            Some(bytes) => bytes.act(command, height).then_some(Step::Stay),
+            None => self.pager.act(command, height),
         }
     }
 
-    /// Moves on by lines.
+    /// A click, in columns and lines from the top left.
+    pub(super) fn click(&mut self, at: (usize, usize), double: bool) -> Option<Step> {
+        self.had_focus = true;
+        if let Some(bytes) = &mut self.bytes {
+            bytes.click(at);
+            return None;
+        }
+        (self.pager.list.select_line(at.1) && double).then(|| self.act(Command::Open, 1))?
+    }
+
     pub(super) fn scroll(&mut self, by: isize, height: usize) {
-        let command = if by < 0 { Command::Up } else { Command::Down };
-        match self.page {
-            Page::Facts => self.facts.scroll(by, height),
-            _ => {
-                for _ in 0..by.unsigned_abs() {
-                    self.act(command, height);
-                }
-            }
+        match &mut self.bytes {
+            Some(bytes) => drop(bytes.act(if by < 0 { Command::Up } else { Command::Down }, height)),
+            None => self.pager.list.scroll(by, height),
         }
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>) {
-        let missing = match self.page {
-            Page::Facts => return self.facts.draw(canvas),
-            Page::Bytes => match &self.bytes {
-                Some(bytes) => return bytes.draw(canvas),
-                None if self.record.is_some() => "too large to show here: see kraftlens records --raw",
-                None => "it has no record: select something inside it",
-            },
-            Page::History => match &self.history {
-                Some(history) => return history.draw(canvas),
-                None => "it has no history: select a single object",
-            },
-        };
-        let faint = canvas.style(super::theme::Role::Faint);
-        canvas.line(0).write(missing, faint);
+        match &self.bytes {
+            Some(bytes) => bytes.draw(canvas),
+            None if self.task.is_some() => canvas.line(0).write(" reading …", theme::DIM),
+            None => self.pager.draw(canvas),
+        }
     }
 }
 
-/// The fields of a node without its origin, or a summary of a directory.
-fn about(tree: &Tree<'_>, node: &Node) -> Fields {
-    let known = tree.fields(node, &Derived::of(tree.state())).into_iter();
-    let mut fields: Fields = known.filter(|field| !field.name.starts_with("origin")).collect();
-    if let Some(kind) = node.lists() {
-        fields.add("about", kind.about());
-        fields.add("count", tree.note(node).words);
-    }
-    fields
+fn parse_query(subject: &str) -> Option<Query> {
+    if subject.starts_with('/') { Some(Query::path(subject)) } else { subject.parse().ok() }
 }
 
-/// The object of a record, as an unescaped history query.
-fn object_of(at: RecordRef, world: &World) -> Option<String> {
-    let names = TopicNames::of(world.state.image());
-    let object = look(world.state.image().log(), at, &names, |step| match &step.about().id {
-        Some(id) => id.path(step.about().topic.map(Text::to_str).as_deref()),
-        None => step.about().query(),
-    });
-    object.filter(|object| !object.is_empty())
-}
-
-/// The position of a record: `offset 163`.
-fn path_of(at: RecordRef, world: &World) -> String {
-    match world.state.image().log().origin(at) {
-        Some(origin) if !origin.in_checkpoint => format!("offset {}", origin.offset),
-        _ => format!("a record of a snapshot, at byte {}", at.position()),
+/// The details of an object. None if canceled.
+fn describe(object: &Object, all: bool, world: &World, _: &Watch) -> Option<Page> {
+    let (tree, mut page) = (world.tree(), Page::default());
+    let (mut fields, record) = match object {
+        Object::About(about) => return Some(about.page.clone()),
+        Object::Record(at) => (Bytes::facts(&world.state, *at, world.secrets).unwrap_or_default(), Some(*at)),
+        Object::Node(node) if node.object().is_none() && node.is_directory() => {
+            let found = tree.matching(node, "", MAX_CHILDREN);
+            let children = found.first.iter().filter_map(|(name, _)| Some((name, tree.child(node, name)?)));
+            page.rows(
+                children
+                    .map(|(name, child)| Row::new(name, tree.note(&child).words).leading_to(tree.path(&child)))
+                    .collect(),
+            );
+            match found.total - found.first.len() {
+                0 if found.total == 0 => page.line("It is empty.", Tone::Quiet),
+                0 => {}
+                more => page.line(format!("and {} more", Thousands(more as u64)), Tone::Quiet),
+            }
+            return Some(page);
+        }
+        Object::Node(node) => {
+            page.rows(
+                tree.why_offline(node).map(|why| Row::new("why offline", why).toned(Tone::Bad)).into_iter().collect(),
+            );
+            let fields = tree.fields(node, &Derived::of(tree.state())).into_iter();
+            (
+                fields.filter(|field| all || !field.value.is_nothing() && !field.name.starts_with("origin")).collect(),
+                None,
+            )
+        }
+    };
+    if let Some(origin) = record.and_then(|at| origin_fields(world.state.image(), at)).filter(|_| all) {
+        fields.add("position", origin);
     }
+    page.rows(field_rows(&fields));
+    Some(page)
 }

@@ -1,158 +1,123 @@
-//! The header: node, health, tabs and pane titles.
+//! The header: which cluster, when, and how it is; and the tabs.
 //!
 //! ```text
-//! controller 3001 · 2026-01-01 00:00:03, 2 days ago · MkU3…            ✗ 2 errors
-//! 1 Overview 2 Topics 3 Brokers 4 Quorum 5 Configs 6 Security 7 Records 8 Problems
-//! ━ topics: 12 ━━━━━━━━━━━━━━━━━━━━┬─ details ─────────────────────────────────
+//!  kraftlens  demo · controller 3002, newest of 3 · 2026-03-02 17:45:10 UTC     ✗ 1 error  ! 1 warning
+//!  1 Overview  2 Timeline  3 Topics  4 Nodes  5 Configs  6 Security  7 Tree  8 Records  9 Problems
 //! ```
 
-use crate::image::State;
+use crate::ids::Timestamp;
 use crate::log::Trust;
-use crate::text::{Clock, display_width, escape};
-use crate::tree::Sign;
+use crate::problem::Severity;
+use crate::text::{Clock, counted, display_width, escape};
 use crate::tui::browser::Browser;
-use crate::tui::fit::cut_start;
-use crate::tui::keys::view_key;
+use crate::tui::file_name;
 use crate::tui::layout::Layout;
-use crate::tui::model::Focus;
 use crate::tui::pen::Pen;
-use crate::tui::theme::{Role, Theme};
-use crate::tui::time::ago;
-use crate::tui::views::{TABS, VIEWS, ViewId};
+use crate::tui::theme::{self, Status};
+use crate::tui::views::{TABS, VIEWS, ViewId, rounded};
 use crate::tui::world::World;
 use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
+use ratatui::style::{Modifier, Style};
+use ratatui::text::{Line, Span};
 use ratatui::widgets::{Tabs, Widget as _};
 
-/// The separator between parts.
-const JOINT: &str = " · ";
-
-pub(super) fn draw(browser: &Browser, theme: Theme, layout: &Layout, buffer: &mut Buffer) {
+pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, buffer: &mut Buffer) {
     let mut pen = Pen::new(buffer, layout.header);
-    match browser.world.judged.as_ref().and_then(|judged| judged.verdict()) {
-        Some((worst, words)) => {
-            let sign = worst.map_or(Some(Sign::Good), Sign::of).unwrap_or(Sign::Good);
-            pen.write_right(&format!(" {} {words}", sign.glyph()), theme.style(sign.role()));
-        }
-        None if browser.is_judging() => pen.write_right(" checking …", theme.style(Role::Faint)),
-        None => {}
+    for (text, style) in verdict(browser).iter().rev() {
+        pen.write_right(&format!(" {text} "), *style);
+    }
+    if layout.header.width >= 100 {
+        pen.write(" kraftlens ", theme::ACCENT.add_modifier(Modifier::REVERSED));
     }
     // Drop a part rather than truncate it.
-    for (at, part) in who(&browser.world).iter().enumerate() {
-        let part = [if at > 0 { JOINT } else { "" }, part].concat();
-        if at > 0 && display_width(&part) > pen.left() {
+    for (index, (part, style)) in subject(&browser.world, now).iter().enumerate() {
+        if index > 0 && display_width(part) + 3 > pen.left() {
             break;
         }
-        pen.write(&part, theme.style(if at == 0 { Role::Title } else { Role::Text }));
+        pen.write(if index == 0 { " " } else { " · " }, theme::DIM);
+        pen.write(part, *style);
     }
-    if let Some(area) = layout.tabs {
-        let current = browser.current();
-        let (titles, gap) = titles(current, area.width.into());
-        let chosen = VIEWS.iter().take(TABS).position(|entry| Some(entry.id) == current);
-        let tabs = Tabs::new(titles).select(chosen).padding("", "").divider(" ".repeat(gap));
-        tabs.style(theme.style(Role::Label)).highlight_style(theme.chosen(true)).render(area, buffer);
-    }
-    rules(browser, theme, layout, buffer);
+    let current = VIEWS.iter().take(TABS).position(|entry| Some(entry.id) == browser.current());
+    let tabs = Tabs::new(titles(browser.current(), layout.tabs.width)).select(current).padding("", "").divider("");
+    tabs.highlight_style(theme::selection(Status::Plain, theme::PaneFocus::Own)).render(layout.tabs, buffer);
 }
 
-/// The node and time, most important first, escaped.
-fn who(world: &World) -> Vec<String> {
-    let state: &State = &world.state;
-    let (log, cluster) = (state.image().log(), state.image().cluster());
+/// The counts of problems, or why there are none.
+fn verdict(browser: &Browser) -> Vec<(String, Style)> {
+    let mut parts = Vec::new();
+    if let Some(health) = &browser.world.health {
+        parts.extend(health.is_incomplete.then(|| ("✗ incomplete".to_owned(), Status::Error.symbol_style())));
+        for (severity, one, many) in [(Severity::Error, "error", "errors"), (Severity::Warning, "warning", "warnings")]
+        {
+            let (count, status) = (health.count(severity), Status::from(severity));
+            parts.extend(
+                (count > 0)
+                    .then(|| (format!("{} {}", status.symbol(), counted(count, one, many)), status.symbol_style())),
+            );
+        }
+    }
+    if browser.is_checking() {
+        parts.push(("checking …".to_owned(), theme::DIM));
+    } else if parts.is_empty() && browser.world.is_stopped() {
+        parts.push(("■ shut down".to_owned(), theme::TITLE));
+    } else if parts.is_empty() {
+        parts.push(("● no problem found".to_owned(), theme::GOOD));
+    }
+    let progress = browser.history_progress().filter(|percent| *percent > 0);
+    parts.splice(..0, progress.map(|percent| (format!("events {percent}%"), theme::DIM)));
+    parts
+}
+
+/// What is shown, most important first, escaped.
+fn subject(world: &World, now: Option<Timestamp>) -> Vec<(String, Style)> {
+    let log = world.state.image().log();
     let meta = log.side_files().meta_properties.as_ref();
-    let path = log.path().to_string_lossy();
-    let node = meta.and_then(|meta| meta.node_id).map(|id| {
-        let role = match (cluster.controllers().contains_key(&id.0), cluster.brokers().contains_key(&id.0)) {
-            (true, true) => "broker and controller",
-            (true, false) => "controller",
-            (false, true) => "broker",
-            (false, false) => "node",
-        };
-        format!("{role} {id}")
-    });
-    let read = match log.trust() {
-        Trust::Checked => None,
-        Trust::Untrusted => Some("UNTRUSTED".to_owned()),
-        Trust::AsKafka => Some("AS KAFKA".to_owned()),
+    let mut parts = match log.trust() {
+        Trust::Checked => Vec::new(),
+        Trust::Untrusted => vec![("UNTRUSTED".to_owned(), Status::Warning.symbol_style())],
+        Trust::AsKafka => vec![("AS KAFKA".to_owned(), Status::Warning.symbol_style())],
     };
-    let is_named = node.is_some();
-    let name = node.unwrap_or_else(|| crate::tui::file_name(log.path()));
-    let time = world.here.time.map(|time| {
-        let ago = world.now.and_then(|now| ago(time, now));
-        format!("{}{}", Clock(time), ago.map(|ago| format!(", {ago}")).unwrap_or_default())
+    parts.push((file_name(world.input.paths.first().map_or(log.path(), |path| path)), theme::TITLE));
+    if let Some(time) = world.here.time.filter(|time| time.0 >= 0) {
+        parts.push((format!("{} UTC", Clock(time)), if world.here.is_end { theme::TEXT } else { theme::ACCENT }));
+    }
+    let node = meta.and_then(|meta| meta.node_id).map(|id| format!("node {id}"));
+    let copies = world.input.copies.len();
+    parts.extend(match world.copy_index() {
+        Some(0) => Some((format!("{}, newest of {copies}", node.as_deref().unwrap_or("copy")), theme::TEXT)),
+        Some(index) => {
+            Some((format!("{}, copy {} of {copies}", node.as_deref().unwrap_or("older"), index + 1), theme::ACCENT))
+        }
+        None => node.map(|node| (node, theme::TEXT)),
     });
-    let id = meta.and_then(|meta| meta.cluster_id.clone());
-    let path = is_named.then(|| path.into_owned());
-    let parts = read.into_iter().chain([name]).chain(time).chain(id).chain(path);
-    parts.map(|part| escape(&part).into_owned()).collect()
+    let age = now.zip(world.here.time).filter(|(_, time)| time.0 >= 0).map(|(now, time)| now.0.saturating_sub(time.0));
+    parts.extend(age.filter(|age| *age >= 1000).map(|age| (format!("{} ago", rounded(age)), theme::DIM)));
+    parts.into_iter().map(|(part, style)| (escape(&part).into_owned(), style)).collect()
 }
 
-/// The tab labels and their spacing. On a narrow screen only the current tab has a name.
-fn titles(current: Option<ViewId>, width: usize) -> (Vec<String>, usize) {
-    let title = |is_named: &dyn Fn(ViewId) -> bool| -> Vec<String> {
-        let tabs = VIEWS.iter().take(TABS);
-        let tabs = tabs.map(|entry| {
-            let key = view_key(entry.id).map_or_else(String::new, |key| key.to_string());
-            if is_named(entry.id) { format!("{key} {}", entry.name) } else { key }
+/// The tabs with their padding: as spacious as fits. On a narrow screen only the current one has a name.
+fn titles(current: Option<ViewId>, width: u16) -> Vec<Line<'static>> {
+    let with = |[before, between, after]: [&str; 3], all_named: bool| -> Vec<Line<'static>> {
+        let tabs = VIEWS.iter().take(TABS).zip(1..).map(|(entry, number)| {
+            let name =
+                if all_named || Some(entry.id) == current { format!("{between}{}", entry.name) } else { String::new() };
+            Line::from_iter([Span::styled(format!("{before}{number}"), theme::ACCENT), Span::raw(name + after)])
         });
         tabs.collect()
     };
-    let all = title(&|_| true);
-    let taken = all.iter().map(String::len).fold(TABS.saturating_sub(1), usize::saturating_add);
-    match width.checked_sub(taken) {
-        Some(left) => (all, if left < TABS { 1 } else { 2 }),
-        None => (title(&|id| Some(id) == current), 1),
-    }
+    let mut styles = [[" ", " ", " "], [" ", " ", ""], [" ", "", ""]].into_iter().map(|padding| with(padding, true));
+    let fitting = styles.find(|titles| titles.iter().map(Line::width).sum::<usize>() <= width.into());
+    fitting.unwrap_or_else(|| with([" ", " ", " "], false))
 }
 
 /// The view whose tab is at a column.
 pub(in crate::tui) fn tab_at(current: Option<ViewId>, width: u16, column: u16) -> Option<ViewId> {
-    let (titles, gap) = titles(current, width.into());
-    let mut end = 0usize;
-    let found = titles.iter().position(|title| {
-        end = end.saturating_add(title.len()).saturating_add(gap);
+    let mut end = 0;
+    let found = titles(current, width).iter().position(|title| {
+        end += title.width();
         usize::from(column) < end
     });
     VIEWS.get(found?).map(|entry| entry.id)
-}
-
-/// The focused pane gets a heavy rule.
-fn rules(browser: &Browser, theme: Theme, layout: &Layout, buffer: &mut Buffer) {
-    let line = layout.rules;
-    let over = |pane: Rect| Rect::new(pane.x, line.y, pane.width, 1);
-    let view = browser.view();
-    if let (Some(pane), Some(view)) = (layout.view, view) {
-        let mut behind = String::new();
-        if let Some(count) = view.count(&browser.world) {
-            behind = format!(": {count}");
-        }
-        if let Some(percent) = view.busy() {
-            behind = format!("{behind} … {percent}%");
-        }
-        // Two dashes and the padding. Keep the end of the breadcrumbs.
-        let room = usize::from(pane.width).saturating_sub(display_width(&behind).saturating_add(4));
-        let title = format!("{}{behind}", cut_start(&browser.crumbs(), room));
-        let focused = browser.focus == Focus::View;
-        rule(&title, focused, theme, over(pane), buffer);
-    }
-    if let Some(divider) = layout.divider {
-        Pen::new(buffer, over(divider)).write("┬─", theme.style(Role::Rule));
-    }
-    if let (Some(pane), Some(detail)) = (layout.detail, &browser.detail) {
-        let title = detail.title(pane.height.into());
-        let focused = browser.focus == Focus::Detail;
-        rule(&title, focused, theme, over(pane), buffer);
-    }
-}
-
-fn rule(title: &str, focused: bool, theme: Theme, area: Rect, buffer: &mut Buffer) {
-    let (dash, role) = if focused { ("━", Role::FocusedRule) } else { ("─", Role::Rule) };
-    let style = theme.style(role);
-    let mut pen = Pen::new(buffer, area);
-    pen.write(dash, style);
-    pen.write(&format!(" {title} "), style);
-    let rest = pen.left();
-    pen.write(&dash.repeat(rest), style);
 }
 
 #[cfg(test)]
@@ -163,16 +128,15 @@ mod tests {
     /// Whatever the width, each main view can be seen and clicked; at 80 columns all have their names.
     #[test]
     fn every_view_has_its_place_on_every_screen() {
-        let (at_80, _) = titles(Some(ViewId::Overview), 80);
-        assert!(at_80.iter().zip(VIEWS).all(|(title, entry)| title.ends_with(entry.name)), "{at_80:?}");
+        let at_80 = titles(Some(ViewId::Overview), 80);
+        assert!(at_80.iter().zip(VIEWS).all(|(title, entry)| title.to_string().contains(entry.name)), "{at_80:?}");
         for width in MIN_WIDTH..200 {
             for entry in VIEWS.iter().take(TABS) {
-                let (titles, gap) = titles(Some(entry.id), width.into());
                 let mut column = 0;
-                for (title, tab) in titles.iter().zip(VIEWS) {
-                    assert!(column + title.len() <= width.into(), "{width}: {titles:?}");
-                    assert_eq!(tab_at(Some(entry.id), width, column.try_into().unwrap()), Some(tab.id), "{width}");
-                    column += title.len() + gap;
+                for (title, tab) in titles(Some(entry.id), width).iter().zip(VIEWS) {
+                    assert_eq!(tab_at(Some(entry.id), width, column), Some(tab.id), "{width}");
+                    column += title.width() as u16;
+                    assert!(column <= width, "{width}");
                 }
             }
         }

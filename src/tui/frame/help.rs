@@ -1,89 +1,65 @@
 //! The help, made from the keymap: first the keys that work here, then all of them.
 
 use crate::text::PadRight;
-use crate::tree::Sign;
-use crate::tui::fit::wrap;
-use crate::tui::keys::{self, Command, Group, Key, binding, view_key};
+use crate::tui::keys::{self, Command, Group, Key, binding};
 use crate::tui::model::{Content, Mode, Model};
-use crate::tui::pen::Pen;
-use crate::tui::theme::{Role, Theme};
-use crate::tui::views::{TABS, VIEWS};
+use crate::tui::theme::{self, Status};
 use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
+use ratatui::layout::{Constraint, Rect};
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+use ratatui::widgets::{Clear, Paragraph, Widget as _};
 
-const KEYS_WIDTH: usize = 18;
+const KEYS_WIDTH: usize = 19;
+const MAX_WIDTH: u16 = 80;
 
-struct Line {
-    keys: String,
-    text: String,
-    role: Role,
-}
-
-/// What the signs mean.
-const SIGNS: &[(Sign, &str)] = &[
-    (Sign::Error, "an error, or a partition without a leader"),
-    (Sign::Warning, "a warning"),
-    (Sign::Decommissioned, "a decommissioned controller"),
+const SYMBOLS: [(Status, &str); 5] = [
+    (Status::Error, "an error: a broker is down, a partition is offline"),
+    (Status::Warning, "needs attention"),
+    (Status::Good, "up, or a voter"),
+    (Status::Leader, "the leader of the quorum"),
+    (Status::Decommissioned, "a decommissioned controller"),
 ];
 
 /// Commands that work in every view.
-const EVERYWHERE: &[Command] =
-    &[Command::GoTo, Command::Back, Command::Close, Command::Healthy, Command::Mark, Command::ShellLine];
+const EVERYWHERE: [Command; 7] =
+    [Command::GoTo, Command::Healthy, Command::Mark, Command::Diff, Command::ShellLine, Command::Back, Command::Close];
 
-fn lines(model: &Model) -> Vec<Line> {
-    let room = usize::from(model.size.0).saturating_sub(KEYS_WIDTH.saturating_add(2));
+fn lines(model: &Model) -> Vec<Line<'static>> {
+    let room = usize::from(model.size.0.min(MAX_WIDTH)).saturating_sub(KEYS_WIDTH + 3);
     let mut lines = Vec::new();
-    let mut add = |keys: &str, text: &str, role: Role| {
-        let mut keys = keys.to_owned();
-        for piece in wrap(text, room) {
-            lines.push(Line { keys: std::mem::take(&mut keys), text: piece.to_owned(), role });
+    let mut add = |keys: &str, text: &str, style: Style| {
+        for (n, part) in textwrap::wrap(text, room).into_iter().enumerate() {
+            let keys = format!(" {}", PadRight(if n == 0 { keys } else { "" }, KEYS_WIDTH));
+            lines.push(Line::from_iter([Span::styled(keys, style), Span::raw(part.into_owned())]));
         }
     };
-    let named = |keys: &[Key]| keys.iter().map(Key::to_string).collect::<Vec<_>>().join("  ");
+    let names = |keys: &[Key]| keys.iter().map(Key::to_string).collect::<Vec<_>>().join("  ");
     if let Mode::Help { all: true, .. } = model.mode {
         for group in Group::ALL {
-            add(group.name(), "", Role::Title);
-            for (keys, help) in keys::help(group) {
-                add(&format!("  {}", named(&keys)), help, Role::Key);
-            }
-            add("", "", Role::Text);
+            add(group.name(), "", theme::TITLE);
+            keys::help(group).iter().for_each(|(keys, help)| add(&format!(" {}", names(keys)), help, theme::ACCENT));
         }
-        add("Mouse", "", Role::Title);
-        add("  click", "select; on a column heading: sort", Role::Key);
-        add("  double click", "as Enter", Role::Key);
-        add("  wheel", "scroll the pane under the pointer", Role::Key);
-        add("", "", Role::Text);
-        add("Signs", "", Role::Title);
-        for (sign, text) in SIGNS {
-            add(&format!("  {}", sign.glyph()), text, sign.role());
-        }
+        add("Mouse", "", theme::TITLE);
+        add(" click", "a row, a tab, a key below, a moment; a heading sorts", theme::ACCENT);
+        add(" double click", "as Enter", theme::ACCENT);
+        add("Symbols", "", theme::TITLE);
+        SYMBOLS.iter().for_each(|(status, text)| add(&format!(" {}", status.symbol()), text, status.symbol_style()));
         return lines;
     }
-    if model.is_choosing {
-        add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", Role::Key);
-        for binding in [Command::Open, Command::Filter, Command::Close].into_iter().filter_map(binding) {
-            let help = if binding.command == Command::Open { "open this node" } else { binding.help };
-            add(&named(binding.keys), help, Role::Key);
-        }
-        return lines;
-    }
-    let offers = match &model.content {
+    let mut commands = match &model.content {
         Content::Ready(browser) => browser.offers(),
         Content::Loading(_) => Vec::new(),
     };
-    let mut here: Vec<Command> = Vec::new();
-    for command in offers.iter().chain(EVERYWHERE) {
-        if !here.contains(command) {
-            here.push(*command);
+    commands.extend(EVERYWHERE);
+    add("1 to 9", "the tabs; again: the next panel of a tab", theme::ACCENT);
+    add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", theme::ACCENT);
+    for (index, command) in commands.iter().enumerate() {
+        if let Some(binding) = binding(*command).filter(|_| !commands.iter().take(index).any(|seen| seen == command)) {
+            add(&names(binding.keys), binding.help, theme::ACCENT);
         }
     }
-    let views = VIEWS.iter().take(TABS).filter_map(|view| Some(format!("{} {}", view_key(view.id)?, view.name)));
-    add("1 to 8", &views.collect::<Vec<_>>().join(", "), Role::Key);
-    add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", Role::Key);
-    for binding in here.into_iter().filter_map(binding) {
-        add(&named(binding.keys), binding.help, Role::Key);
-    }
-    add("K  J", "previous and next event", Role::Key);
+    add(":9:00..", "what changed since 9:00; :9:00 goes to that time", theme::ACCENT);
     lines
 }
 
@@ -100,20 +76,14 @@ pub(in crate::tui) fn last_top(model: &Model) -> usize {
     }
 }
 
-pub(super) fn draw(model: &Model, top: usize, theme: Theme, area: Rect, buffer: &mut Buffer) {
-    let mut pen = Pen::new(buffer, area);
+pub(super) fn draw(model: &Model, top: usize, screen: Rect, buffer: &mut Buffer) {
     let (title, more) = match model.mode {
-        Mode::Help { all: true, .. } => ("All keys", "q: close"),
-        _ => ("Keys that work here", "?: all keys  q: close"),
+        Mode::Help { all: true, .. } => (" All keys ", " ↓ more  q close "),
+        _ => (" Keys that work here ", " ? all keys  q close "),
     };
-    pen.write_right(more, theme.style(Role::Faint));
-    pen.write(title, theme.style(Role::Title));
-    let body = area.top().saturating_add(2)..area.bottom();
-    for (line, y) in lines(model).iter().skip(top).zip(body) {
-        let mut pen = Pen::at(buffer, area, y);
-        let keys = PadRight(&line.keys, KEYS_WIDTH).to_string();
-        pen.write(&keys, theme.style(line.role));
-        pen.skip(2);
-        pen.write(&line.text, theme.style(Role::Text));
-    }
+    let lines = lines(model);
+    let area = screen.centered(Constraint::Max(MAX_WIDTH), Constraint::Max(lines.len() as u16 + 2));
+    Clear.render(area, buffer);
+    let block = super::block(true).title(title).title_bottom(Line::raw(more).right_aligned());
+    Paragraph::new(lines).block(block).scroll((top as u16, 0)).render(area, buffer);
 }

@@ -11,29 +11,29 @@
 use crate::text::{ByteSize, PadLeft, escape};
 use crate::tui::model::Reading;
 use crate::tui::pen::Pen;
-use crate::tui::theme::{Role, Theme};
+use crate::tui::theme;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-pub(super) fn draw(reading: &Reading, theme: Theme, area: Rect, buffer: &mut Buffer) {
+pub(super) fn draw(reading: &Reading, area: Rect, buffer: &mut Buffer) {
     let mut pen = Pen::new(buffer, area);
-    pen.write_right("q: quit", theme.style(Role::Faint));
+    pen.write_right("q: quit", theme::DIM);
     let percent = reading.watch.percent();
     let words = match percent {
         // The bytes are checked first, which takes the shorter part of the time.
         0 => "reading …".to_owned(),
         percent => format!("reading … {percent}%"),
     };
-    pen.write(&words, theme.style(Role::Title));
+    pen.write(&words, theme::TITLE);
     let done = usize::from(area.width).saturating_mul(percent) / 100;
     let mut bar = Pen::at(buffer, area, area.top().saturating_add(1));
-    bar.write(&"█".repeat(done), theme.style(Role::Title));
+    bar.write(&"█".repeat(done), theme::ACCENT);
     let body = area.top().saturating_add(3)..area.bottom();
     for ((name, size), y) in reading.files.iter().zip(body) {
         let mut pen = Pen::at(buffer, area, y);
         let size = format!("{:#}", ByteSize(*size));
-        pen.write(&PadLeft(&size, 12).to_string(), theme.style(Role::Faint));
+        pen.write(&PadLeft(&size, 12).to_string(), theme::DIM);
         pen.skip(2);
-        pen.write(&escape(name), theme.style(Role::Text));
+        pen.write(&escape(name), theme::TEXT);
     }
 }

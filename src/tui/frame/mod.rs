@@ -1,123 +1,165 @@
-//! Draws the model: header, view, details, footer and popups. Text arrives escaped, and is truncated here.
+//! Draws the model: header, panels, details, footer and popups. Text arrives escaped, and is truncated here.
 
-mod footer;
+pub(super) mod footer;
 pub(super) mod header;
 pub(super) mod help;
 mod loading;
-mod popup;
-mod time;
+pub(super) mod time;
 
-use super::keys::Command;
-use super::layout::{MIN_HEIGHT, MIN_WIDTH};
+use super::browser::Browser;
+use super::fit::{cut, cut_start};
+use super::layout::{Layout, MIN_HEIGHT, MIN_WIDTH, inside};
 use super::model::{Content, Focus, Mode, Model};
 use super::pen::{Canvas, Pen};
-use super::theme::{Role, Theme};
-use super::views::View;
-use crate::text::escape;
+use super::theme::{self, PaneFocus, Theme};
+use crate::text::display_width;
 use ratatui::Frame;
 use ratatui::buffer::Buffer;
-use ratatui::layout::{Constraint, Layout, Rect};
-use ratatui::style::Style;
-use ratatui::widgets::{Scrollbar, ScrollbarOrientation, ScrollbarState, StatefulWidget as _};
+use ratatui::layout::{Margin, Rect};
+use ratatui::text::{Line, Span};
+use ratatui::widgets::{
+    Block, BorderType, Borders, Clear, List, ListState, Paragraph, Scrollbar, ScrollbarOrientation, ScrollbarState,
+    StatefulWidget, Widget,
+};
 
-/// Draws a frame.
 pub(super) fn draw(model: &Model, theme: Theme, frame: &mut Frame<'_>) {
-    if let Some(cursor) = paint(model, theme, frame.buffer_mut()) {
+    if let Some(cursor) = paint(model, frame.buffer_mut()) {
         frame.set_cursor_position(cursor);
     }
+    theme.apply(frame.buffer_mut());
 }
 
 /// Fills an empty screen. Returns the column and row of the cursor when something is typed.
-pub(super) fn paint(model: &Model, theme: Theme, buffer: &mut Buffer) -> Option<(u16, u16)> {
+pub(super) fn paint(model: &Model, buffer: &mut Buffer) -> Option<(u16, u16)> {
     let area = buffer.area;
     if area.width < MIN_WIDTH || area.height < MIN_HEIGHT {
-        let mut pen = Pen::new(buffer, area);
-        pen.write("terminal too small", Style::new());
+        Pen::new(buffer, area).write("terminal too small", theme::TEXT);
         return None;
     }
-    if let Mode::Help { top, .. } = model.mode {
-        help::draw(model, top, theme, area, buffer);
-        return None;
-    }
-    if let Some(nodes) = model.nodes.as_ref().filter(|_| model.is_choosing) {
-        let [body, said, keys] =
-            Layout::vertical([Constraint::Fill(1), Constraint::Length(1), Constraint::Length(1)]).areas(area);
-        let message = model.message.as_deref().unwrap_or_default();
-        nodes.draw(&mut Canvas { buffer: &mut *buffer, area: body, theme, focused: true });
-        footer::say(message, theme.style(Role::Title), said, buffer);
-        if let Mode::Filter { line } = &model.mode {
-            let column = footer::prompt("/", line, theme, &mut Pen::new(buffer, keys));
-            return Some((column, keys.y));
-        }
-        let last = [Command::Help, Command::Close];
-        footer::hints(&[Command::Open, Command::Filter], &last, "quit", theme, keys, buffer);
-        return None;
-    }
-    let browser = match &model.content {
+    let cursor = match &model.content {
         Content::Loading(reading) => {
-            loading::draw(reading, theme, area, buffer);
-            return None;
+            loading::draw(reading, area, buffer);
+            None
         }
-        Content::Ready(browser) => browser,
+        // The screen may have another size than the last action knew.
+        Content::Ready(browser) => draw_browser(model, browser, &browser.layout((area.width, area.height))?, buffer),
     };
-    // The screen may have another size than the last action knew.
-    let layout = browser.layout((area.width, area.height))?;
-    header::draw(browser, theme, &layout, buffer);
-    if let (Some(area), Some(view)) = (layout.view, browser.view()) {
-        let area = beside_scrollbar(area, view).intersection(buffer.area);
-        let mut canvas = Canvas { buffer: &mut *buffer, area, theme, focused: browser.focus == Focus::View };
-        view.draw(&browser.world, &mut canvas);
+    if let Mode::Help { top, .. } = model.mode {
+        help::draw(model, top, area, buffer);
     }
-    if let Some(area) = layout.divider {
-        for y in area.top()..area.bottom() {
-            Pen::at(buffer, area, y).write("│", theme.style(Role::Rule));
+    cursor
+}
+
+fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut Buffer) -> Option<(u16, u16)> {
+    header::draw(browser, model.settings.now, layout, buffer);
+    Paragraph::new(browser.banner.clone()).render(layout.banner.inner(Margin::new(1, 0)), buffer);
+    let screen = browser.screen()?;
+    for (index, (view, area)) in screen.panels.iter().zip(&layout.panels).enumerate() {
+        let is_active = index == screen.active;
+        let focused = is_active && browser.focus == Focus::View;
+        let name = if screen.panels.len() == 1 { browser.breadcrumbs() } else { view.title() };
+        let mut summary = view.summary(&browser.world).map(|summary| format!(": {summary}")).unwrap_or_default();
+        summary.extend(view.busy().filter(|percent| *percent > 0).map(|percent| format!(" … {percent}%")));
+        // The path of the selection is below its details, if those are shown.
+        let path =
+            browser.detail.as_ref().filter(|_| is_active && layout.detail.is_empty() && screen.panels.len() == 1);
+        draw_border((&name, &summary), path.map_or("", |detail| &detail.path), focused, *area, buffer);
+        if !inside(*area).is_empty() {
+            let focus = if focused {
+                PaneFocus::Own
+            } else if is_active {
+                PaneFocus::Details
+            } else {
+                PaneFocus::None
+            };
+            view.draw(&browser.world, &mut Canvas { buffer, area: inside(*area), focus });
+            let list = view.list();
+            draw_scrollbar(list.top(), list.len(), list.page(inside(*area).height.into()), *area, buffer);
         }
     }
-    if let (Some(area), Some(detail)) = (layout.detail, &browser.detail) {
-        let mut canvas = Canvas {
-            area: area.intersection(buffer.area),
-            buffer: &mut *buffer,
-            theme,
-            focused: browser.focus == Focus::Detail,
-        };
-        detail.draw(&mut canvas);
+    let (area, focused) = (layout.detail, browser.focus == Focus::Detail);
+    match &browser.detail {
+        Some(detail) if !area.is_empty() => {
+            draw_border((&detail.title(), ""), &detail.path, focused, area, buffer);
+            detail.draw(&mut Canvas {
+                buffer,
+                area: inside(area),
+                focus: if focused { PaneFocus::Own } else { PaneFocus::None },
+            });
+            let (top, len) = detail.extent();
+            draw_scrollbar(top, len, inside(area).height.into(), area, buffer);
+        }
+        _ => draw_border(("Details", ""), "", false, area, buffer),
     }
-    if let (Some(area), Some(view)) = (layout.view, browser.view().filter(|view| !view.is_output())) {
-        let (_, top, all) = view.place();
-        scrollbar(top, all, theme, area.intersection(buffer.area), buffer);
+    if !layout.time.is_empty() {
+        time::draw(browser, layout.time, buffer);
     }
-    if let Some(area) = layout.time {
-        time::draw(browser, theme, area, buffer);
-    }
+    let above = Rect { height: layout.keys.y - layout.body.y - u16::from(footer::has_hint(model)), ..layout.body };
     match &model.mode {
         Mode::GoTo { .. } => {
-            let (lines, chosen) = model.finder.lines(&browser.world);
-            let above = Rect { height: layout.panes().height.saturating_sub(1), ..layout.panes() };
-            popup::draw("go to", lines, chosen, theme, above, buffer);
+            let (lines, selected) = model.finder.lines(&browser.world);
+            draw_menu("Go to", lines, selected, above, buffer);
         }
-        Mode::Menu(menu) => {
-            let shown = menu.names.iter().skip(menu.list.top()).take(usize::from(model.size.1) / 2);
-            let lines = shown.map(|name| (escape(name).into_owned(), String::new())).collect();
-            let chosen = menu.list.cursor().saturating_sub(menu.list.top());
-            popup::draw(menu.title, lines, Some(chosen), theme, layout.panes(), buffer);
+        Mode::Sort { columns, list } => {
+            let lines = columns.iter().skip(list.top()).take(usize::from(model.size.1) / 2);
+            let lines = lines.map(|name| (name.clone(), String::new())).collect();
+            draw_menu("Sort by", lines, Some(list.cursor() - list.top()), Rect { width: 32, ..above }, buffer);
         }
         Mode::Panes | Mode::Filter { .. } | Mode::Help { .. } => {}
     }
-    footer::draw(model, browser, theme, &layout, buffer).map(|column| (column, layout.keys.y))
+    footer::draw(model, browser, layout, buffer).map(|column| (column, layout.keys.y))
 }
 
-/// The area left for the view. Command output may need the full width.
-pub(super) fn beside_scrollbar(pane: Rect, view: &dyn View) -> Rect {
-    Rect { width: pane.width.saturating_sub(u16::from(!view.is_output())), ..pane }
+/// A box whose border shows the focus, by weight as well as by color.
+pub(super) fn block(focused: bool) -> Block<'static> {
+    match focused {
+        true => Block::bordered().border_type(BorderType::Thick).border_style(theme::ACCENT),
+        false => Block::bordered().border_type(BorderType::Rounded).border_style(theme::DIM),
+    }
 }
 
-/// Draws where the window is among all lines, at the right edge, when not all of them fit.
-fn scrollbar(top: usize, all: usize, theme: Theme, area: Rect, buffer: &mut Buffer) {
-    let last = all.saturating_sub(area.height.into());
-    if last == 0 || area.is_empty() {
+fn draw_border((name, summary): (&str, &str), path: &str, focused: bool, area: Rect, buffer: &mut Buffer) {
+    let room = usize::from(area.width).saturating_sub(4);
+    // Long breadcrumbs give way to the summary, but keep their end.
+    let name = cut_start(name, room.saturating_sub(display_width(summary)).max(room / 2));
+    let summary = cut(summary, room - display_width(&name));
+    let plain = |style: ratatui::style::Style| style.remove_modifier(ratatui::style::Modifier::DIM);
+    let title =
+        [Span::styled(format!(" {name}"), plain(theme::TITLE)), Span::styled(summary + " ", plain(theme::TEXT))];
+    let mut block = block(focused).title(Line::from_iter(title));
+    if area.height == 1 {
+        block = block.borders(Borders::TOP);
+    } else if !path.is_empty() {
+        block = block.title_bottom(format!(" {} ", cut_start(path, room)));
+    }
+    block.render(area, buffer);
+}
+
+/// Draws the thumb on a panel's right border, when not all lines fit.
+fn draw_scrollbar(top: usize, len: usize, page: usize, panel: Rect, buffer: &mut Buffer) {
+    if len > page && page > 0 {
+        let bar = Scrollbar::new(ScrollbarOrientation::VerticalRight)
+            .begin_symbol(None)
+            .end_symbol(None)
+            .track_symbol(None)
+            .thumb_symbol("▐");
+        let mut state = ScrollbarState::new(len - page + 1).position(top).viewport_content_length(page);
+        bar.render(panel.inner(Margin::new(0, 1)), buffer, &mut state);
+    }
+}
+
+/// Draws names, each with a description, over the lower end of an area.
+fn draw_menu(title: &str, lines: Vec<(String, String)>, selected: Option<usize>, area: Rect, buffer: &mut Buffer) {
+    if lines.is_empty() {
         return;
     }
-    let bar = Scrollbar::new(ScrollbarOrientation::VerticalRight).begin_symbol(None).end_symbol(None);
-    let mut state = ScrollbarState::new(last).position(top).viewport_content_length(area.height.into());
-    bar.style(theme.style(Role::Rule)).render(area, buffer, &mut state);
+    let height = (lines.len() + 2).min(area.height.into()) as u16;
+    let over = Rect { y: area.bottom() - height, height, ..area };
+    Clear.render(over, buffer);
+    let lines = lines
+        .into_iter()
+        .map(|(name, about)| Line::from_iter([Span::raw(format!(" {name}  ")), Span::styled(about, theme::DIM)]));
+    let list = List::new(lines).block(block(true).title(format!(" {title} ")));
+    let list = list.highlight_style(theme::selection(theme::Status::Plain, PaneFocus::Own));
+    StatefulWidget::render(list, over, buffer, &mut ListState::default().with_selected(selected));
 }

@@ -10,56 +10,62 @@ use crate::page::mark;
 use crate::text::{Thousands, counted};
 use crate::tui::browser::Browser;
 use crate::tui::pen::Pen;
-use crate::tui::theme::{Role, Theme};
+use crate::tui::theme;
 use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
+use ratatui::layout::{Position, Rect};
 
-/// The widest that the track is drawn.
-const TRACK: usize = 40;
-/// The narrowest that is of use.
-const SHORT: usize = 12;
+/// The area of the track: the right end of the first line, on a screen that has room for it.
+fn track_area(bar: Rect) -> Rect {
+    let width = if bar.height > 1 && bar.width >= 72 { (bar.width / 3).min(bar.width - 58) } else { 0 };
+    Rect { x: bar.right() - width, width, height: 1, ..bar }
+}
 
-pub(super) fn draw(browser: &Browser, theme: Theme, area: Rect, buffer: &mut Buffer) {
+/// The offset at a position of the track.
+pub(in crate::tui) fn offset_at(browser: &Browser, bar: Rect, at: Position) -> Option<Offset> {
+    let track = Some(track_area(bar)).filter(|track| track.contains(at))?;
+    let (first, last) = browser.time.span;
+    let share = f64::from((at.x - track.x).saturating_sub(1)) / f64::from(track.width - 3);
+    Some(first.plus((share * last.0.saturating_sub(first.0) as f64) as i64).min(last))
+}
+
+pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
     let here = &browser.time.here;
     let what = area.bottom().saturating_sub(1);
     if area.height > 1 {
         let mut pen = Pen::new(buffer, area);
-        pen.write(&here.words(), theme.style(Role::Title));
-        if let Some(leader) = here.leader {
-            pen.write(&format!(" · led by {leader}"), theme.style(Role::Text));
-        }
-        pen.write(if here.is_end { " · the end" } else { "" }, theme.style(Role::Text));
         let mark = browser.world.mark.as_ref().map(|mark| mark.here.offset);
+        if let width @ 1.. = track_area(area).width {
+            pen.write_right(&track(browser.time.span, here.offset, mark, width.into()), theme::ACCENT);
+        }
+        pen.write(&format!(" {}", here.describe()), theme::ACCENT);
+        if let Some(leader) = here.leader {
+            pen.write(&format!(" · led by {leader}"), theme::TEXT);
+        }
+        pen.write(if here.is_end { " · the end" } else { "" }, theme::TEXT);
         if let Some(mark) = mark {
             let mark = format!(" · mark at {}", Thousands(mark.0.unsigned_abs()));
-            pen.write(&mark, theme.style(Role::Mark));
-        }
-        pen.skip(2);
-        let room = pen.left().min(TRACK);
-        if room >= SHORT {
-            pen.skip(pen.left().saturating_sub(room));
-            let track = track(browser.time.span, here.offset, mark, room);
-            pen.write(&track, theme.style(Role::Rule));
+            pen.write(&mark, theme::ACCENT);
         }
     }
     let mut pen = Pen::at(buffer, area, what);
+    pen.skip(1);
     if let Some(percent) = browser.time.busy() {
-        pen.write(&format!("loading … {percent}%  Esc: cancel"), theme.style(Role::Title));
+        pen.write(&format!("loading … {percent}%  Esc: cancel"), theme::TITLE);
         return;
     }
     if area.height == 1 {
-        pen.write(&format!("{}: ", here.offset), theme.style(Role::Title));
+        pen.write(&format!("{}: ", here.offset), theme::TITLE);
     }
-    happened(browser, theme, &mut pen);
+    draw_change(browser, &mut pen);
 }
 
-fn happened(browser: &Browser, theme: Theme, pen: &mut Pen<'_>) {
+fn draw_change(browser: &Browser, pen: &mut Pen<'_>) {
     let here = &browser.time.here;
     if let Some(following) = &browser.time.following {
         let changes = counted(Thousands(following.changes as u64), "change", "changes");
         let words =
             format!("following · {changes} since offset {}", Thousands(following.since.offset.0.unsigned_abs()));
-        pen.write(&format!("{words}  "), theme.style(Role::Good));
+        pen.write(&format!("{words}  "), theme::GOOD);
     }
     let Some(first) = here.listed.first() else {
         if browser.time.following.is_some() {
@@ -69,24 +75,24 @@ fn happened(browser: &Browser, theme: Theme, pen: &mut Pen<'_>) {
             Some(record) if here.is_pending => {
                 format!("{record}: pending until its transaction ends")
             }
-            Some(record) => format!("{record}: it changes nothing"),
+            Some(record) => format!("nothing changes at this offset ({record})"),
             None => "state from a snapshot: the log has no earlier records".to_owned(),
         };
-        pen.write(&words, theme.style(Role::Faint));
+        pen.write(&words, theme::DIM);
         return;
     };
     let more = here.all.saturating_sub(1);
     if more > 0 {
         let more = format!("  and {} more: D", Thousands(more as u64));
-        pen.write_right(&more, theme.style(Role::Faint));
+        pen.write_right(&more, theme::DIM);
     }
-    pen.write(&format!("{} {}", mark(first.action).0, first.name), theme.style(Role::Changed));
+    pen.write(&format!("{} {}", mark(first.action).0, first.name), theme::CHANGED);
     let words = first.words(browser.world.secrets);
-    pen.write(&format!("  {words}"), theme.style(Role::Text));
+    pen.write(&format!("  {words}"), theme::TEXT);
     if let Some(record) = here.record
         && record.len().saturating_add(2) <= pen.left()
     {
-        pen.write_right(record, theme.style(Role::Faint));
+        pen.write_right(record, theme::DIM);
     }
 }
 

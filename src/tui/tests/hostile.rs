@@ -41,11 +41,13 @@ fn names_cannot_act_on_the_terminal_nor_break_columns() {
         "1",
         ":cd /image/topics/byName<Enter>l",
         "2",
-        "2<Enter>",
-        "2j<Enter>$",
-        "2jd",
-        "2jo",
-        "<Esc>2c",
+        "3",
+        "3<Enter>",
+        "3j<Enter>$",
+        "3jd",
+        "<Esc>3c",
+        "8",
+        ":find /<Enter>",
         ":partitions<Enter>",
         "5",
         ":2",
@@ -61,7 +63,7 @@ fn names_cannot_act_on_the_terminal_nor_break_columns() {
         }
     }
     // Back to the beginning of the view.
-    keys(&mut model, "<Esc>122");
+    keys(&mut model, "<Esc>133");
     let shown = screen(&model).backend().to_string();
     for name in ["\\x1b[2J", "日本語", "a\\u{202e}b", "e\u{301}\\n"] {
         assert!(shown.contains(name), "{name} in {shown}");

@@ -11,7 +11,7 @@ fn the_command_line_prints_what_is_seen() {
         (DYNAMIC, &format!("{go}d"), format!("cat {DYNAMIC} {partition}")),
         (DYNAMIC, &format!("{go}H"), format!("history {DYNAMIC} {partition}")),
         (DYNAMIC, &format!("{go}b"), format!("records {DYNAMIC} --from 218 --to 218 --raw")),
-        (STATIC, "3c", format!("list effective-configs {STATIC} --where 'broker = 1'")),
+        (STATIC, "44c", format!("list effective-configs {STATIC} --where 'broker = 1'")),
     ] {
         let mut model = opened(sample, (120, 40));
         keys(&mut model, text);
@@ -21,7 +21,7 @@ fn the_command_line_prints_what_is_seen() {
     }
     // What has no flag for letters is filtered by the shell.
     let mut model = opened(DYNAMIC, (120, 40));
-    keys(&mut model, "7/orders<Enter>$");
+    keys(&mut model, "8/orders<Enter>$");
     let said = model.message.unwrap();
-    assert!(said.ends_with(" | grep -iF -e orders"), "{said}");
+    assert!(said.ends_with(" | grep -iE -e orders"), "{said}");
 }

@@ -1,6 +1,6 @@
 //! Screens as pictures for the guide: SVG made from the cells that are drawn.
 
-use super::{DYNAMIC, keys, opened};
+use super::{DEMO, DYNAMIC, keys, started};
 use crate::tui::frame;
 use crate::tui::theme::Theme;
 use ratatui::Terminal;
@@ -11,7 +11,7 @@ use std::fmt::Write as _;
 
 /// A cell, in pixels.
 const WIDTH: usize = 8;
-const HEIGHT: usize = 18;
+const HEIGHT: usize = 16;
 /// Around the screen.
 const EDGE: usize = 12;
 /// GitHub's dark background and text: the picture brings its own, so that it reads on either.
@@ -20,24 +20,26 @@ const TEXT: [u8; 3] = [0xe6, 0xed, 0xf3];
 
 /// The pictures: file, sample, columns and rows, keys that lead there.
 const PICTURES: &[(&str, &str, (u16, u16), &str)] = &[
-    ("overview", "tests/cases/RF-01-cluster-that-was-stopped/one-broker-down", (100, 19), "1"),
-    ("topics", DYNAMIC, (150, 20), "2jjj"),
-    ("partitions", DYNAMIC, (110, 18), ":partitions<Enter>/minIsr > 1"),
-    ("records", DYNAMIC, (110, 20), "7"),
-    ("bytes", DYNAMIC, (110, 24), ":/image/topics/byName/orders/3<Enter>bjj"),
-    ("history", DYNAMIC, (110, 22), ":/image/topics/byName/orders/3<Enter>H"),
+    ("overview", DEMO, (120, 36), ""),
+    ("timeline", DEMO, (120, 28), "2/rolling<Enter><Esc> "),
+    ("configs", DEMO, (100, 24), "5j"),
+    ("nodes", DEMO, (110, 30), "4G"),
+    ("topics", DEMO, (150, 28), "3/orders<Enter><Esc>"),
+    ("tree", DEMO, (110, 22), ":ls /image/cluster/brokers<Enter>jj"),
+    ("bytes", DYNAMIC, (100, 30), ":/image/topics/byName/orders/3<Enter>bjj"),
 ];
 
 /// Text and background of a cell, as GitHub's dark theme has the terminal's colors.
 fn colours(cell: &Cell) -> [String; 2] {
     let text = match cell.fg {
-        Color::Reset if cell.modifier.contains(Modifier::DIM) => [0x8b, 0x94, 0x9e],
         Color::Reset => TEXT,
         Color::Red => [0xff, 0x7b, 0x72],
         Color::Green => [0x3f, 0xb9, 0x50],
-        Color::Magenta => [0xd2, 0xa8, 0xff],
+        Color::Yellow => [0xe3, 0xb3, 0x41],
+        Color::Cyan => [0x39, 0xc5, 0xcf],
         other => panic!("{other:?} is in no theme"),
     };
+    let text = if cell.modifier.contains(Modifier::DIM) { text.map(|part: u8| part / 5 * 3) } else { text };
     let both = [text, BACKGROUND].map(hex);
     let [text, background] = both.clone();
     if cell.modifier.contains(Modifier::REVERSED) { [background, text] } else { both }
@@ -92,6 +94,9 @@ fn write_run(out: &mut String, run: &[Cell], column: usize, row: usize) {
     if style.modifier.contains(Modifier::UNDERLINED) {
         more.push_str(" text-decoration=\"underline\"");
     }
+    if style.modifier.contains(Modifier::CROSSED_OUT) && !more.contains("decoration") {
+        more.push_str(" text-decoration=\"line-through\"");
+    }
     let escaped = shown.trim_start().replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     // Chromium collapses ordinary spaces, whatever xml:space says on the root.
     let escaped = escaped.replace(' ', "\u{a0}");
@@ -99,7 +104,7 @@ fn write_run(out: &mut String, run: &[Cell], column: usize, row: usize) {
         out,
         "<text x=\"{}\" y=\"{}\" textLength=\"{length}\" fill=\"{colour}\"{more}>{escaped}</text>",
         x + blanks * WIDTH,
-        y + 13
+        y + 12
     );
 }
 
@@ -107,7 +112,7 @@ fn write_run(out: &mut String, run: &[Cell], column: usize, row: usize) {
 fn the_guide_has_its_pictures() {
     let guide = std::fs::read_to_string("docs/browser.md").unwrap();
     for (name, sample, size, typed) in PICTURES {
-        let mut model = opened(sample, *size);
+        let mut model = started(sample, *size);
         keys(&mut model, typed);
         let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).unwrap();
         terminal.draw(|frame| frame::draw(&model, Theme::Colours, frame)).unwrap();

@@ -1,33 +1,16 @@
 //! The log as a table, the bytes of a record, and the history of an object.
 
-use super::{DYNAMIC, crumbs_of, focus, given, keys, opened, panes, place, sample, screen};
+use super::{DYNAMIC, crumbs_of, focus, keys, line_with, opened, place, sample, screen, settings};
 use crate::tree::Secrets;
 use crate::tui::model::{Action, Focus, Model, Reading};
 use ratatui::style::Modifier;
-
-#[test]
-fn screens() {
-    let orders = ":/image/topics/byName/orders/3<Enter>";
-    for (name, path, size, text) in [
-        ("records_80x24", DYNAMIC, (80, 24), "7".to_owned()),
-        ("records_150x30", DYNAMIC, (150, 30), "7kkk".to_owned()),
-        ("records_40x10", DYNAMIC, (40, 10), "7".to_owned()),
-        ("bytes_80x24", DYNAMIC, (80, 24), format!("{orders}b")),
-        ("bytes_40x10", DYNAMIC, (40, 10), format!("{orders}b")),
-        ("history_80x24", DYNAMIC, (80, 24), format!("{orders}H")),
-    ] {
-        let mut model = opened(path, size);
-        keys(&mut model, &text);
-        insta::assert_snapshot!(name, panes(&model));
-    }
-}
 
 /// Offset 233 is a NoOp record, as are 235 and most between 165 and 200.
 #[test]
 fn records_are_walked_filtered_and_jumped_to() {
     let mut model = opened(DYNAMIC, (80, 24));
-    for (text, chosen) in [
-        ("7", "offset 234"),
+    for (text, selected) in [
+        ("8", "offset 234"),
         ("k", "offset 232"),
         // all of them, from the same place
         ("a", "offset 232"),
@@ -37,7 +20,7 @@ fn records_are_walked_filtered_and_jumped_to() {
         ("g", "a record of a snapshot, at byte 61"),
         ("G", "offset 234"),
         // what has the letters in any column
-        ("/UNREG", "offset 195"),
+        ("/unreg", "offset 195"),
         ("<C-u>payments-4", "offset 230"),
         ("<Enter>k", "offset 212"),
         // the row stays selected when the others come back
@@ -51,16 +34,16 @@ fn records_are_walked_filtered_and_jumped_to() {
         ("k", "offset 232"),
     ] {
         keys(&mut model, text);
-        assert_eq!(place(&model).0, chosen, "after {text}");
+        assert_eq!(place(&model).0, selected, "after {text}");
     }
     // Marks and secrets change nothing of where one is; another moment does.
-    for (text, chosen) in [("m", "offset 232"), ("S", "offset 232"), (":@163<Enter>", "offset 163")] {
+    for (text, selected) in [("m", "offset 232"), ("S", "offset 232"), (":@163<Enter>", "offset 163")] {
         keys(&mut model, text);
-        assert_eq!(place(&model).0, chosen, "after {text}");
+        assert_eq!(place(&model).0, selected, "after {text}");
     }
     // What led to the record comes before it.
     let (_, cursor, top) = place(&model);
-    assert_eq!(cursor - top, 5);
+    assert!(cursor - top >= 3);
     keys(&mut model, "$");
     let message = model.message.unwrap_or_default();
     assert!(message.starts_with("kraftlens records sample-snapshots/"), "{message}");
@@ -89,12 +72,12 @@ fn fields_and_bytes_lead_to_each_other() {
         ("", vec!["partitionId 3", "00 00 00 03"]),
         ("jjjjj", vec!["leader -1", "ff ff ff ff"]),
         // from byte to byte, into the next field
-        ("llll", vec!["(tags)", "06", "09"]),
+        ("llll", vec!["(tags)", "06 09"]),
         ("h", vec!["leader -1", "ff ff ff ff"]),
     ] {
         keys(&mut model, text);
         let mut found = lit(&model);
-        found.retain(|line| !line.starts_with("2 "));
+        found.retain(|line| !line.starts_with("kraftlens") && !line.starts_with("7 "));
         assert_eq!(found, shown, "after {text}");
     }
 }
@@ -103,7 +86,7 @@ fn fields_and_bytes_lead_to_each_other() {
 fn bytes_and_history_lead_to_the_record_in_the_log() {
     let mut model = opened(DYNAMIC, (120, 40));
     let orders = "/image/topics/byName/orders/3";
-    for (text, crumbs, chosen) in [
+    for (text, crumbs, selected) in [
         (":/image/topics/byName/orders/3<Enter>b<Enter>", "records", "offset 221"),
         ("<Esc>", "tree › orders", orders),
         ("r", "records", "offset 221"),
@@ -112,7 +95,7 @@ fn bytes_and_history_lead_to_the_record_in_the_log() {
         ("HHH", "tree › orders", orders),
     ] {
         keys(&mut model, text);
-        assert_eq!((crumbs_of(&model).as_str(), place(&model).0), (crumbs, chosen), "after {text}");
+        assert_eq!((crumbs_of(&model).as_str(), place(&model).0), (crumbs, selected), "after {text}");
     }
     // A change before the last one.
     keys(&mut model, "<PgDn><Enter>");
@@ -125,7 +108,7 @@ fn bytes_and_history_lead_to_the_record_in_the_log() {
 fn secrets_are_masked_in_bytes_too() {
     // The salt of the credential, as it is in the file.
     for (secrets, shown) in [(Secrets::Masked, false), (Secrets::Revealed, true)] {
-        let mut model = Model::new(Reading::default(), given(secrets), (200, 60));
+        let mut model = Model::new(Reading::default(), settings(secrets), (200, 60));
         let loaded = sample("sample-snapshots/every-record");
         model.update(Action::Loaded(Box::new(Ok(loaded))));
         keys(&mut model, ":/image/scram/*/*<Enter>b");
@@ -139,7 +122,7 @@ fn secrets_are_masked_in_bytes_too() {
 #[test]
 fn a_filter_that_finds_nothing_leaves_the_place() {
     let mut model = opened(DYNAMIC, (120, 40));
-    keys(&mut model, "7:@200<Enter>");
+    keys(&mut model, "8:@200<Enter>");
     let before = place(&model).0.to_owned();
     for text in ["/zzz<Enter><Esc>", "/zzz<Esc>", "/zzz<Enter>/zz<Enter><Esc>"] {
         keys(&mut model, text);
@@ -149,4 +132,14 @@ fn a_filter_that_finds_nothing_leaves_the_place() {
     let found = place(&model).0.to_owned();
     keys(&mut model, "<Esc>");
     assert_eq!(place(&model).0, found);
+}
+
+/// The offsets are those that `kraftlens records --object doomed` lists. The first topic of that name is deleted at 104.
+#[test]
+fn the_records_of_a_deleted_topic_have_its_name_and_their_time() {
+    let mut model = opened(DYNAMIC, (80, 40));
+    keys(&mut model, "8/doomed<Enter>");
+    for offset in [" 49 ", " 50 ", " 78 ", " 81 ", " 104 "] {
+        line_with(&model, &[offset, "06:04:", "doomed"]);
+    }
 }

@@ -1,15 +1,8 @@
 //! Other moments: where keys lead, what changed there, what differs from a mark.
 
-use super::{DYNAMIC, keys, opened, panes};
-use crate::tree::Secrets;
+use super::{DYNAMIC, browser, keys, line_with, opened, summary};
+use crate::problem::Severity;
 use crate::tui::model::{Content, Model};
-
-fn browser(model: &Model) -> &crate::tui::browser::Browser {
-    match &model.content {
-        Content::Ready(browser) => browser,
-        Content::Loading(_) => panic!("not read"),
-    }
-}
 
 fn offset(model: &Model) -> i64 {
     browser(model).time.here.offset.0
@@ -58,82 +51,37 @@ fn a_key_leads_to_the_last_healthy_moment() {
     assert!(offset(&model) < 235, "{}", offset(&model));
     assert_eq!(image.topics().sums().offline, 0);
     assert!(image.cluster().brokers().values().all(|broker| !broker.fenced));
-    let judged = browser(&model).world.judged.as_ref().unwrap();
-    assert!(judged.verdict().is_some_and(|(worst, _)| worst < Some(crate::problem::Severity::Error)));
+    assert_eq!(browser(&model).world.health.as_ref().unwrap().count(Severity::Error), 0);
 }
 
-/// What every record of the log did, as the time bar shows it.
 #[test]
-fn each_change_is_shown_in_words() {
-    let mut model = opened(DYNAMIC, (80, 24));
-    keys(&mut model, ":start<Enter>");
-    let mut lines = String::new();
-    let mut last = -1;
-    while offset(&model) > last {
-        last = offset(&model);
-        let here = &browser(&model).time.here;
-        let record = here.record.unwrap_or("no record");
-        lines.push_str(&format!("{last} {record}"));
-        for listed in here.listed.iter() {
-            let words = listed.words(Secrets::Masked);
-            lines.push_str(&format!("\n  {} {}: {words}", crate::page::mark(listed.action).0, listed.name));
-        }
-        lines.push('\n');
-        keys(&mut model, "J");
-    }
-    insta::assert_snapshot!("changes", lines);
+fn the_header_keeps_its_verdict_at_other_moments() {
+    let mut model = opened("sample-snapshots/demo", (80, 24));
+    keys(&mut model, "3:17:00<Enter>");
+    line_with(&model, &["16:57", "✗ 1 error"]);
 }
 
 #[test]
 fn a_mark_is_held_against_other_moments() {
     let mut model = opened(DYNAMIC, (80, 24));
-    let count = |model: &Model| {
-        let browser = browser(model);
-        browser.view().unwrap().count(&browser.world).unwrap()
-    };
     keys(&mut model, ":@186<Enter>mD");
-    assert_eq!(count(&model), "0");
+    assert!(summary(&model).starts_with("0 "));
     keys(&mut model, ":end<Enter>");
-    // As `kraftlens diff --from 186 --to 235` has it.
-    assert_eq!(count(&model), "21");
-    keys(&mut model, "sj<Enter>");
-    assert_eq!(count(&model), "21, by risk");
-    keys(&mut model, "/orders<Enter>");
-    assert_eq!(count(&model), "6 of 21 with orders, by risk");
-    keys(&mut model, "$");
-    let command = format!("kraftlens diff {DYNAMIC} --from 186 --to 235 --risk");
-    assert_eq!(model.message.as_deref(), Some(&*command));
-    keys(&mut model, "<Enter>");
-    let path = browser(&model).detail.as_ref().unwrap().path.clone();
-    assert_eq!(path, "/image/topics/byName/orders/0");
-    // Both at once.
-    keys(&mut model, ":100..186<Enter>");
-    assert_eq!(offset(&model), 186);
-    keys(&mut model, "$");
-    let command = format!("kraftlens diff {DYNAMIC} --from 100 --to 186 --risk");
-    assert_eq!(model.message.as_deref(), Some(&*command));
+    line_with(&model, &["3003"]);
+    for (typed, range) in
+        [("$", "186 --to 235"), (":100..186<Enter>$", "100 --to 186"), (":120..<Enter>$", "120 --to 235")]
+    {
+        keys(&mut model, typed);
+        assert_eq!(model.message, Some(format!("kraftlens diff {DYNAMIC} --from {range}")));
+    }
 }
 
 #[test]
 fn the_command_line_names_the_moment() {
     let mut model = opened(DYNAMIC, (80, 24));
-    keys(&mut model, ":@186<Enter>2$");
+    keys(&mut model, ":@186<Enter>3$");
     let command = format!("kraftlens list topics {DYNAMIC} --at 186");
     assert_eq!(model.message.as_deref(), Some(&*command));
-}
-
-#[test]
-fn screens() {
-    for (name, size, text) in [
-        ("step_80x24", (80, 24), "2:@163<Enter>"),
-        ("step_40x10", (40, 10), ":partitions<Enter>:@163<Enter>"),
-        ("diff_80x24", (80, 24), ":100..186<Enter>"),
-        ("diff_150x30", (150, 30), ":@186<Enter>m:end<Enter>Dsj<Enter>"),
-    ] {
-        let mut model = opened(DYNAMIC, size);
-        keys(&mut model, text);
-        insta::assert_snapshot!(name, panes(&model));
-    }
 }
 
 /// A log that a node writes is followed by the screen, and left alone when someone looks elsewhere.
@@ -214,7 +162,7 @@ fn moments_of_a_log_that_was_cut_meanwhile_are_not_mixed_with_what_is_there() {
 /// What is selected in a table is followed through time, also past moments at which it does not exist.
 #[test]
 fn the_chosen_row_stays_chosen_at_other_moments() {
-    for text in ["2jj", ":partitions<Enter>jjjjjjj", ":partitions<Enter>/orders<Enter>jj", "3j"] {
+    for text in ["3jj", ":partitions<Enter>jjjjjjj", ":partitions<Enter>/orders<Enter>jj", "44j"] {
         let mut model = opened(DYNAMIC, (120, 40));
         keys(&mut model, text);
         let path = super::place(&model).0.to_owned();

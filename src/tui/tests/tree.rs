@@ -64,12 +64,14 @@ fn completes_as_far_as_it_is_clear() {
         ("c<Tab>", "image/c", Some("clientQuotas  cluster  configs")),
         ("lu<Tab>", "image/cluster/", None),
         ("x<Tab>", "image/cluster/x", Some("no match")),
+        ("<C-u>fin<Tab>", "find ", None),
+        ("/image/to<Tab>", "find /image/topics/", None),
     ] {
         keys(&mut model, if line == "image/" { ":" } else { "" });
         keys(&mut model, typed);
         match &model.mode {
             Mode::GoTo { line: at, hint: is, .. } => {
-                assert_eq!((at.text().as_str(), is.as_deref()), (line, hint), "{typed}");
+                assert_eq!((at.value(), is.as_deref()), (line, hint), "{typed}");
             }
             other => panic!("{other:?}"),
         }
@@ -79,21 +81,37 @@ fn completes_as_far_as_it_is_clear() {
 #[test]
 fn filters_what_is_open() {
     let mut model = opened(DYNAMIC, (80, 24));
-    walk(
-        &mut model,
-        &[
-            (":cd /image/topics/byName/*<Enter>", ("/image/topics/byName/__transaction_state", 14, 0)),
-            // a capital is only found as a capital
-            ("/PIN", ("/", 0, 0)),
-            ("<C-u>pin", ("/image/topics/byName/pinned", 4, 0)),
-            ("<Enter>n", ("/image/topics/byName/pinned", 4, 0)),
-            ("<Enter>", ("/image/topics/byName/pinned", 4, 0)),
-            ("j", ("/image/topics/byName/pinned/0", 5, 0)),
-            // the row stays selected when the others come back
-            ("<Esc>", ("/image/topics/byName/pinned/0", 20, 2)),
-            ("/o", ("/quorum", 12, 0)),
-        ],
-    );
+    for (text, path) in [
+        (":ls /image/topics/byName<Enter>", "/image/topics/byName"),
+        // a capital is only found as a capital
+        ("/PIN", "/"),
+        ("<C-u>pin", "/image/topics/byName/pinned"),
+        ("<Enter>n", "/image/topics/byName/pinned"),
+        ("<Enter>j", "/image/topics/byName/pinned/0"),
+        // the row stays selected when the others come back
+        ("<Esc>", "/image/topics/byName/pinned/0"),
+        ("/^doo|^wei<Enter>n", "/image/topics/byName/doomed"),
+    ] {
+        keys(&mut model, text);
+        assert_eq!(place(&model).0, path, "after {text}");
+    }
+}
+
+/// Kafka's shell lists the same brokers, and the same partitions of orders.
+#[test]
+fn ls_cat_and_find_move_in_the_tree() {
+    let mut model = opened(DYNAMIC, (120, 40));
+    for (text, crumbs, path) in [
+        ("1:ls /image/cluster/brokers<Enter>j", "tree", "/image/cluster/brokers/1"),
+        (":cat 2<Enter>", "tree", "/image/cluster/brokers/2"),
+        (":cd ../../topics/byName<Enter>", "tree", "/image/topics/byName"),
+        (":find 'ord*'<Enter>j", "tree › find ord*", "/image/topics/byName/orders/0"),
+        ("<Enter>", "tree", "/image/topics/byName/orders/0"),
+        (":cat /image/cluster/brokers/*<Enter>G", "tree › cat /image/cluster/brokers/*", "/image/cluster/brokers/3"),
+    ] {
+        keys(&mut model, text);
+        assert_eq!((&*crumbs_of(&model), place(&model).0), (crumbs, path), "after {text}");
+    }
 }
 
 #[test]
@@ -122,7 +140,8 @@ fn the_focus_moves_between_the_panes() {
         ("j", Focus::Detail),
         ("<Tab>", Focus::View),
         // a value has nothing to open but its detail
-        (":cd /image/provenance<Enter>", Focus::View),
+        (":cat /image/provenance<Enter>", Focus::Detail),
+        ("<Esc>", Focus::View),
         ("l", Focus::Detail),
         ("h", Focus::View),
         ("<Tab><Esc>", Focus::View),
@@ -140,13 +159,13 @@ fn the_mouse_chooses_opens_and_scrolls() {
     for (action, expected) in [
         // The tree begins on line 3. A name, then the arrow before it.
         (click(5, 4, false), ("/image", 1, 0)),
-        (click(0, 4, false), ("/image", 1, 0)),
+        (click(2, 4, false), ("/image", 1, 0)),
         (click(6, 5, false), ("/quorum", 2, 0)),
-        (click(4, 4, false), ("/image", 1, 0)),
-        (click(4, 4, true), ("/image", 1, 0)),
+        (click(6, 4, false), ("/image", 1, 0)),
+        (click(6, 4, true), ("/image", 1, 0)),
         (click(6, 5, false), ("/image/acls", 2, 0)),
         (Action::Wheel { column: 3, row: 9, by: 3 }, ("/image/acls", 2, 0)),
-        (click(79, 23, false), ("/image/acls", 2, 0)),
+        (click(79, 22, false), ("/image/acls", 2, 0)),
     ] {
         let text = format!("{action:?}");
         model.update(action);

@@ -1,11 +1,11 @@
 //! What is typed: lines at `:`, filters, and keys that come before there is anything.
 
-use super::{DYNAMIC, crumbs_of, given, keys, new, opened, place, press, sample};
+use super::{DYNAMIC, browser, crumbs_of, keys, line_with, new, opened, place, press, sample, settings, summary};
 use crate::tree::Secrets;
 use crate::tui::keys::Key;
-use crate::tui::model::{Action, Effect, Model, Reading};
+use crate::tui::model::{Action, Effect, Mode, Model, Reading};
 use crate::tui::work::Work;
-use crate::tui::world::Given;
+use crate::tui::world::Settings;
 use std::sync::mpsc::channel;
 
 fn line(model: &mut Model, text: &str) -> Option<Effect> {
@@ -17,14 +17,13 @@ fn line(model: &mut Model, text: &str) -> Option<Effect> {
 fn lines_lead_to_views_nodes_commands_and_out() {
     let mut model = opened(DYNAMIC, (80, 24));
     for (text, crumbs, path) in [
-        (":quo", "quorum", "/image/cluster/controllers/3001"),
+        (":contr", "controllers", "/image/cluster/controllers/3001"),
         (":cd /image/cluster", "tree", "/image/cluster"),
-        (":preflight 4.4", "tree › preflight 4.4", ""),
-        // What is printed takes the place of what was.
-        (":ls brokers", "tree › ls brokers", ""),
         (":cd brokers", "tree", "/image/cluster/brokers"),
         (":cd", "tree", "/"),
-        (":/image/cluster/controllers", "quorum", "/image/cluster/controllers/3001"),
+        (":list brokers", "tree › brokers", "/image/cluster/brokers/1"),
+        (":/image/cluster/controllers", "controllers", "/image/cluster/controllers/3001"),
+        (":history topic pinned", "timeline", "topic:pinned"),
     ] {
         assert_eq!(line(&mut model, text), None, "{text}");
         assert_eq!(crumbs_of(&model), crumbs, "{text}");
@@ -59,34 +58,34 @@ fn partitions_are_found_by_what_people_type() {
         // A broker, or a name with that number.
         ("3", "13 of 19 with 3"),
         ("9", "0 of 19 with 9"),
+        ("!orders", "13 of 19 with !orders"),
+        ("ord|pay", "11 of 19 with ord|pay"),
+        ("!3", "6 of 19 with !3"),
     ] {
         keys(&mut model, ":partitions<Enter>/");
         keys(&mut model, text);
-        match &model.content {
-            super::Content::Ready(browser) => {
-                let said = browser.view().unwrap().count(&browser.world);
-                assert_eq!(said.as_deref(), Some(count), "{text}");
-            }
-            super::Content::Loading(_) => panic!("not read"),
-        }
+        assert_eq!(summary(&model), count, "{text}");
         keys(&mut model, "<Esc>");
     }
 }
 
+/// The browser writes nothing, and only `--reveal` at its start allows secrets.
 #[test]
-fn history_alone_is_that_of_what_is_chosen() {
-    let mut model = opened(DYNAMIC, (80, 24));
-    line(&mut model, ":cd /image/topics/byName/orders");
-    line(&mut model, ":history");
-    assert_eq!(crumbs_of(&model), "tree › history /image/topics/byName/orders");
-    keys(&mut model, "1:history<Enter>");
-    assert_eq!(crumbs_of(&model), "overview › history");
+fn the_prompt_runs_no_command_with_options() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("baseline");
+    for text in [":list configs --reveal".to_owned(), format!(":audit --write-baseline {}", file.display())] {
+        let mut model = opened(DYNAMIC, (200, 50));
+        assert_eq!(line(&mut model, &text), None);
+        assert!(matches!(model.mode, Mode::GoTo { hint: Some(_), .. }), "{text}");
+        assert_eq!((browser(&model).world.secrets, file.exists()), (Secrets::Masked, false));
+    }
 }
 
 #[test]
 fn keys_before_the_state_is_there_are_not_lost() {
-    for (typed, crumbs, row) in [("2G", "topics", 6), (":quorum", "quorum", 0)] {
-        let mut model = Model::new(Reading::default(), given(Secrets::Masked), (80, 24));
+    for (typed, crumbs, row) in [("3G", "topics", 6), (":controllers", "controllers", 0)] {
+        let mut model = Model::new(Reading::default(), settings(Secrets::Masked), (80, 24));
         for c in typed.chars() {
             assert_eq!(model.press(Key::Char(c)), None);
         }
@@ -98,7 +97,7 @@ fn keys_before_the_state_is_there_are_not_lost() {
         assert_eq!((&*crumbs_of(&model), place(&model).1), (crumbs, row), "{typed}");
     }
     let mut model = new((80, 24));
-    model.press(Key::Char('2'));
+    model.press(Key::Char('3'));
     model.press(Key::Esc);
     model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
     assert_eq!(crumbs_of(&model), "overview");
@@ -108,7 +107,7 @@ fn keys_before_the_state_is_there_are_not_lost() {
 #[test]
 fn a_pattern_filters_the_tree_by_whole_names() {
     let mut model = opened(DYNAMIC, (80, 24));
-    keys(&mut model, ":cd /image/topics/byName<Enter>l/*s<Enter>");
+    keys(&mut model, ":cd /image/topics/byName<Enter>/*s<Enter>");
     let mut found = Vec::new();
     for _ in 0..20 {
         let name = place(&model).0.rsplit('/').next().unwrap().to_owned();
@@ -122,23 +121,6 @@ fn a_pattern_filters_the_tree_by_whole_names() {
     assert!(found.iter().all(|name| name.ends_with('s')), "{found:?}");
 }
 
-#[test]
-fn a_problem_leads_to_its_objects() {
-    let mut model = opened("tests/cases/BR-42-leaderless-partitions", (120, 40));
-    for (text, crumbs) in [
-        ("1", "overview"),
-        // The first line is the first problem, and its first object a broker.
-        ("<Enter>", "overview › broker-down"),
-        ("<Enter>", "overview › broker-down › brokers"),
-        ("<Enter>", "overview › broker-down › brokers › on broker 1"),
-        ("qqq", "overview"),
-        ("8", "problems"),
-    ] {
-        keys(&mut model, text);
-        assert_eq!(crumbs_of(&model), crumbs, "after {text}");
-    }
-}
-
 /// Who sorts wants to see what comes first then, unless a row was gone to.
 #[test]
 fn sorting_begins_at_the_top() {
@@ -147,8 +129,8 @@ fn sorting_begins_at_the_top() {
     let fewest = "/image/topics/byName/audit.events";
     for (text, path, row) in [
         // The most partitions, then the fewest.
-        ("2sj<Enter>", orders, 0),
-        ("sj<Enter>", fewest, 0),
+        ("3sj<Enter>", orders, 0),
+        ("s<Enter>", fewest, 0),
     ] {
         keys(&mut model, text);
         let (found, at, _) = place(&model);
@@ -160,9 +142,9 @@ fn sorting_begins_at_the_top() {
 #[test]
 fn a_view_key_leads_to_the_list() {
     let mut model = opened(DYNAMIC, (120, 40));
-    keys(&mut model, "3jc");
+    keys(&mut model, "44jc");
     assert_eq!(crumbs_of(&model), "brokers › configs of broker 2");
-    keys(&mut model, "13");
+    keys(&mut model, "14");
     assert_eq!((&*crumbs_of(&model), place(&model).1), ("brokers", 1));
 }
 
@@ -189,12 +171,7 @@ fn what_a_filter_did_not_find_gets_a_hint() {
         ("<Esc>/leader = -1", "19 found"),
     ] {
         keys(&mut model, text);
-        match &model.content {
-            super::Content::Ready(browser) => {
-                assert_eq!(browser.view().unwrap().filter_hint(), hint, "after {text}");
-            }
-            super::Content::Loading(_) => panic!("not read"),
-        }
+        assert_eq!(browser(&model).view().unwrap().filter_hint(), hint, "after {text}");
     }
 }
 
@@ -202,9 +179,16 @@ fn what_a_filter_did_not_find_gets_a_hint() {
 #[test]
 fn configs_that_nobody_set_are_explained() {
     let mut model = opened(DYNAMIC, (120, 40));
-    keys(&mut model, "2/orders<Enter>c/retention.ms<Enter>d");
-    let text = format!("{:?}", super::screen(&model).backend());
-    assert!(text.contains("broker 1 ") && text.contains("86400000"), "{text}");
+    keys(&mut model, "3/orders<Enter>c");
+    line_with(&model, &["cleanup.policy", "compact", "this topic"]);
+    line_with(&model, &["retention.ms", "differs between brokers"]);
+    keys(&mut model, "/^retention.ms<Enter>");
+    line_with(&model, &["▶", "86400000", "log.retention.ms"]);
+    keys(&mut model, "/<C-u>^segment.bytes<Enter>");
+    line_with(&model, &["segment.bytes", "1073741824", "default"]);
+    keys(&mut model, "44c");
+    line_with(&model, &["log.cleaner.threads", "2", "all brokers"]);
+    line_with(&model, &["ssl.keystore.password", "[redacted]"]);
 }
 
 /// The answers of background work come after the keys here, as on a busy machine.
@@ -213,11 +197,11 @@ fn keys_that_choose_wait_for_what_was_typed() {
     for (typed, crumbs, path) in [
         (":offset 163\r", "records", "offset 163"),
         (":orders 3\r", "overview › orders", "/image/topics/byName/orders/3"),
-        ("2/weird\r\r", "topics › weird_name-1.2", "/image/topics/byName/weird_name-1.2/0"),
+        ("3/weird\r\r", "topics › weird_name-1.2", "/image/topics/byName/weird_name-1.2/0"),
     ] {
         let (events, answers) = channel();
-        let given = Given { work: Work::Beside(events), ..given(Secrets::Masked) };
-        let mut model = Model::new(Reading::default(), given, (80, 24));
+        let settings = Settings { work: Work::Background(events), ..settings(Secrets::Masked) };
+        let mut model = Model::new(Reading::default(), settings, (80, 24));
         model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
         for c in typed.chars() {
             let key = match c {

@@ -1,9 +1,9 @@
 //! The other views: tables, the overview, what is found and printed; and secrets in all of them.
 
-use super::{DYNAMIC, crumbs_of, given, keys, opened, place, sample, screen};
+use super::{DEMO, DYNAMIC, click_on, crumbs_of, keys, line_with, opened, place, sample, screen, settings, started};
 use crate::tree::Secrets;
 use crate::tui::model::{Action, Model, Reading};
-use crate::tui::world::Given;
+use crate::tui::world::Settings;
 
 /// The command line that `$` shows is what `list` takes.
 #[test]
@@ -13,10 +13,11 @@ fn tables_are_filtered_sorted_counted_and_drilled_into() {
     let orders = "partitions --where 'topicId = Kw2VS5wuTUquOQK7Rq2PBQ'";
     let sorted = |by: &str| format!("{orders} --sort {by}");
     for (text, path, cursor, command) in [
-        ("2", "/__transaction_state", 0, "topics"),
+        ("3", "/__transaction_state", 0, "topics"),
         ("/ORD<Enter>", "", 0, r#"topics --where 'name =~ "ORD"'"#),
         ("/<C-u>ord<Enter>", "/orders", 0, r#"topics --where 'name =~ "(?i)ord"'"#),
-        ("<Esc>", "/orders", 3, "topics"),
+        ("/<C-u>!a|s<Enter>", "/doomed", 0, r#"topics --where 'not (name =~ "(?i)a|s")'"#),
+        ("/<C-u>ord<Enter><Esc>", "/orders", 3, "topics"),
         // a filter that is dropped leads back to where it began
         ("k/ord<Esc>j", "/orders", 3, "topics"),
         ("<Enter>", "/orders/0", 0, orders),
@@ -41,22 +42,52 @@ fn tables_are_filtered_sorted_counted_and_drilled_into() {
     }
 }
 
-/// Each row of the overview leads to what it counts.
+/// Each panel of the overview leads to what it shows.
 #[test]
 fn the_overview_leads_on() {
-    let mut model = opened(DYNAMIC, (80, 24));
-    for (text, crumbs) in [
-        ("1", "overview"),
-        ("<Enter>", "features"),
-        ("<Esc>j<Enter>", "files"),
-        ("<Esc>j<Enter>", "quorum"),
-        ("<Esc>j<Enter>", "brokers"),
-        ("<Esc>j<Enter>", "topics"),
-        ("<Esc>", "overview"),
+    let mut model = started(DEMO, (120, 40));
+    for (text, crumbs, path) in [
+        ("<Tab>j<Enter>", "features", "/image/features/"),
+        ("<Esc><Tab><Enter>", "timeline", "broker:2"),
+        ("<Esc><Tab><Enter>", "overview › audit", "/image/topics/byName/audit/0"),
+        ("<Esc><Tab><Enter>", "timeline", "broker:2"),
+        ("<Esc><Tab>j<Enter>", "overview › brokers", "/image/cluster/brokers/2"),
+        ("<Esc><Tab>G<Enter>", "overview › controllers", "/image/cluster/controllers/3000"),
     ] {
         keys(&mut model, text);
         assert_eq!(crumbs_of(&model), crumbs, "after {text}");
+        assert!(place(&model).0.starts_with(path), "after {text}: {:?}", place(&model));
     }
+}
+
+#[test]
+fn tabs_keys_and_moments_can_be_clicked() {
+    let mut model = started(DEMO, (120, 40));
+    click_on(&mut model, "2 Timeline", false);
+    // The first column in which the broker is down.
+    let (row, lane) = line_with(&model, &["broker 2", "×"]);
+    model.update(Action::Click { column: lane.chars().position(|c| c == '×').unwrap() as u16, row, double: false });
+    assert_eq!(place(&model).0, "broker:2");
+    click_on(&mut model, "D what changed", false);
+    assert_eq!(crumbs_of(&model), "timeline › changes");
+    keys(&mut model, "K");
+    click_on(&mut model, "├", false);
+    line_with(&model, &["demo", "09:00:0"]);
+}
+
+#[test]
+fn the_subject_of_a_row_is_never_cut() {
+    let mut model = opened(DYNAMIC, (80, 24));
+    keys(&mut model, ":list configs<Enter>/keystore<Enter>");
+    line_with(&model, &["BROKER", "listener.name.plaintext.ssl.keystore.password"]);
+}
+
+#[test]
+fn a_lone_snapshot_says_that_it_has_no_timeline() {
+    let mut model =
+        started(&format!("{DYNAMIC}/__cluster_metadata-0/00000000000000000158-0000000001.checkpoint"), (80, 24));
+    keys(&mut model, "2+lD<Enter>");
+    line_with(&model, &["has no timeline"]);
 }
 
 #[test]
@@ -80,24 +111,10 @@ fn anything_is_found_by_some_letters() {
 }
 
 #[test]
-fn commands_run_over_what_is_seen() {
-    let mut model = opened(DYNAMIC, (80, 24));
-    keys(&mut model, ":preflight 4.4<Enter>");
-    assert_eq!(crumbs_of(&model), "tree › preflight 4.4");
-    let shown = screen(&model).backend().to_string();
-    assert!(shown.contains("over 7 topics"), "{shown}");
-    keys(&mut model, "$");
-    let line = format!("kraftlens preflight {DYNAMIC} 4.4");
-    assert_eq!(model.message.as_deref(), Some(line.as_str()));
-    keys(&mut model, "<Esc>:topics<Enter>");
-    assert_eq!(crumbs_of(&model), "topics");
-}
-
-#[test]
 fn secrets_are_shown_by_a_key_where_that_is_allowed() {
     for (allowed, shown) in [(Secrets::Masked, false), (Secrets::Revealed, true)] {
-        let given = Given { secrets: Secrets::Masked, ..given(allowed) };
-        let mut model = Model::new(Reading::default(), given, (200, 60));
+        let settings = Settings { secrets: Secrets::Masked, ..settings(allowed) };
+        let mut model = Model::new(Reading::default(), settings, (200, 60));
         let loaded = sample("sample-snapshots/every-record");
         model.update(Action::Loaded(Box::new(Ok(loaded))));
         keys(&mut model, "66a");
@@ -112,7 +129,7 @@ fn secrets_are_shown_by_a_key_where_that_is_allowed() {
 #[test]
 fn secrets_are_masked_in_tree_and_detail() {
     let text = |secrets| {
-        let mut model = Model::new(Reading::default(), given(secrets), (200, 60));
+        let mut model = Model::new(Reading::default(), settings(secrets), (200, 60));
         let loaded = sample("sample-snapshots/every-record");
         model.update(Action::Loaded(Box::new(Ok(loaded))));
         keys(&mut model, ":/image/scram/*/*<Enter>d");

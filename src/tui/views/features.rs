@@ -1,35 +1,45 @@
 //! Finalized features, and for each later release whether the cluster can be upgraded to it. Enter on a release says
 //! who is in the way and what to do.
 
-use super::listing::{Answer, Entry};
+use super::grid::Column;
+use super::listing::{ListView, Listing, Row, Source};
+use super::{View, arguments};
 use crate::kafka::levels;
 use crate::model;
+use crate::page::Page;
 use crate::preflight::{self, Given, Kind, Reading, Refusal, Request, Who, preflight};
-use crate::text::{escape, listed};
-use crate::tree::{Node, Sign, Tree, level_name};
+use crate::text::listed;
+use crate::tree::{Node, level_name};
+use crate::tui::theme::Status;
 use crate::tui::work::Watch;
+use crate::tui::world::World;
 
 #[derive(Debug)]
-pub(super) struct Features;
+struct Features;
 
-impl Answer for Features {
-    fn crumb(&self) -> String {
-        "features".to_owned()
+pub(super) fn open(world: &World) -> Box<dyn View> {
+    ListView::open(Features, world)
+}
+
+impl Source for Features {
+    fn title(&self) -> String {
+        "Features".to_owned()
     }
 
-    fn columns(&self) -> &'static [(&'static str, usize)] {
-        &[("feature", 40), ("level", 20), ("", 200)]
+    fn columns(&self) -> Vec<Column> {
+        vec![Column::subject("feature"), Column::text("level"), Column::text("")]
     }
 
-    fn entries(&self, tree: &Tree<'_>, watch: &Watch) -> Option<Vec<Entry>> {
+    fn load(&self, world: &World, _: bool, watch: &Watch) -> Option<Listing> {
+        let tree = world.tree();
         let features = tree.children(&Node::Objects(model::Kind::Feature)).into_iter().map(|child| {
             let note = tree.note(&child.node);
             let name = child.node.object().map_or(child.name, |id| id.name(None));
-            Entry::new(vec![escape(&name).into_owned(), escape(&note.words).into_owned()]).about_node(Some(child.node))
+            Row::new(Status::Plain, [name, note.words]).with_node(child.node)
         });
-        let mut entries: Vec<Entry> = features.collect();
+        let mut entries: Vec<Row> = features.collect();
         let Some((now, _)) = tree.state().image().features().metadata_version() else {
-            return Some(entries);
+            return Some(Listing::new(entries, "none"));
         };
         let later: Vec<_> = levels::releases().filter(|(_, level)| *level > now).collect();
         watch.expect(later.len());
@@ -39,25 +49,27 @@ impl Answer for Features {
             };
             let request = Request::release(known, Kind::Upgrade);
             let answered = preflight(tree.state(), &request, &Given::default(), &[Reading::Stock, Reading::Patched]);
-            let (sign, words) = words(&answered.answers);
-            let cells = vec![format!("upgrade to {release}"), level_name(level).into_owned(), words];
-            entries.push(Entry::new(cells).signed(sign).running(&["preflight", &release.to_string()]));
+            let (status, verdict) = describe(&answered.answers);
+            let mut details = Page::default();
+            details.line(format!("{verdict}. `kraftlens preflight PATH {release}` has the steps."), None);
+            let title = format!("upgrade to {release}");
+            entries.push(Row::new(status, [&*title, &level_name(level), &verdict]).with_details(title, details, None));
             if !watch.go_on(1) {
                 return None;
             }
         }
-        Some(entries)
+        Some(Listing::new(entries, "none"))
     }
 
-    fn command_line(&self) -> Vec<String> {
-        vec!["list".to_owned(), "features".to_owned()]
+    fn command_line(&self, _: &World) -> Vec<String> {
+        arguments("list features")
     }
 }
 
 /// What stock Kafka answers, and a patched one where that differs.
-fn words(answers: &[preflight::Answer]) -> (Option<Sign>, String) {
+fn describe(answers: &[preflight::Answer]) -> (Status, String) {
     let Some((stock, others)) = answers.split_first() else {
-        return (None, String::new());
+        return (Status::Plain, String::new());
     };
     let words = match stock.accepted() {
         true if stock.verdicts.iter().any(|verdict| !verdict.conditions.is_empty()) => "possible, on a condition",
@@ -65,7 +77,7 @@ fn words(answers: &[preflight::Answer]) -> (Option<Sign>, String) {
         false => "",
     };
     if stock.accepted() {
-        return (None, words.to_owned());
+        return (Status::Good, words.to_owned());
     }
     let refusals = stock.verdicts.iter().flat_map(|verdict| &verdict.refusals);
     let mut reasons: Vec<String> = refusals.map(reason).collect();
@@ -76,8 +88,8 @@ fn words(answers: &[preflight::Answer]) -> (Option<Sign>, String) {
         false => format!("blocked by {}", listed(&reasons)),
     };
     match others.iter().any(preflight::Answer::accepted) {
-        true => (Some(Sign::Warning), format!("{words}; possible with patched Kafka")),
-        false => (Some(Sign::Error), words),
+        true => (Status::Warning, format!("{words}; possible with patched Kafka")),
+        false => (Status::Error, words),
     }
 }
 

@@ -1,149 +1,229 @@
-//! Draws all tables.
+//! Draws all tables. A column that names the subject of a row is never cut; others are cut or dropped from the right.
 //!
 //! ```text
-//!    name     partitions▼  offline  out of sync
-//! ✗  orders   6            1        0
-//!    payments 3            0        0
+//!    name     partitions▼  offline  out of sync ›
+//!  ✗ orders             6        1            0
+//!    payments           3        0            0
 //! ```
 
 use crate::text::display_width;
-use crate::tree::Sign;
-use crate::tui::fit::{cut, cut_start};
+use crate::tui::fit::cut;
+use crate::tui::list::List;
 use crate::tui::pen::Canvas;
-use crate::tui::theme::Role;
-use ratatui::layout::Constraint;
-use ratatui::text::Line as Text;
-use ratatui::widgets::{Cell, Row, StatefulWidget as _, Table, TableState};
+use crate::tui::theme::{self, Status};
+use ratatui::layout::{Alignment, Constraint};
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+use ratatui::widgets::{Row, StatefulWidget as _, Table, TableState};
 
 /// Spaces between columns.
 const GAP: usize = 2;
-/// Columns of the screen before a line: its sign, and the gap after that.
-const SIGN: usize = 3;
+/// Screen columns before the first cell, for the symbol of the status.
+const SYMBOL: usize = 3;
+/// The widest that a column gets while others wait for room.
+const CAP: usize = 28;
+/// A text column is dropped rather than cut to less than this.
+const MIN_CUT: usize = 10;
+
+/// What happens to a column that lacks room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Fit {
+    /// It is cut, also to leave room for later columns.
+    Text,
+    /// It is cut only by the edge of the pane.
+    Subject,
+    /// It is dropped, since a part would mislead.
+    Bar,
+    /// The same, and right-aligned.
+    Number,
+}
 
 #[derive(Clone, Debug)]
-pub(in crate::tui) struct Head {
-    /// The index of its cell in a line.
-    pub(in crate::tui) cell: usize,
-    pub(in crate::tui) name: String,
-    pub(in crate::tui) width: usize,
-    /// Whether it is right-aligned.
-    pub(in crate::tui) right: bool,
-    /// Whether to truncate at the start, as for a path.
-    pub(in crate::tui) by_end: bool,
+pub(in crate::tui) struct Column {
+    pub(in crate::tui) title: String,
+    fit: Fit,
+    /// The widest cell so far. Columns never shrink while one scrolls.
+    width: usize,
 }
 
-impl Head {
-    /// A column that is as wide as the widest of some cells, up to a limit.
-    pub(in crate::tui) fn fitting<'c>(
-        cell: usize,
-        (name, most): (&str, usize),
-        cells: impl Iterator<Item = &'c String>,
-    ) -> Self {
-        let widest = cells.map(|cell| display_width(cell)).max().unwrap_or(0);
-        Self { cell, name: name.to_owned(), width: widest.max(name.len()).min(most), right: false, by_end: false }
+impl Column {
+    pub(in crate::tui) fn text(title: &str) -> Self {
+        Self { title: title.to_owned(), fit: Fit::Text, width: display_width(title) }
     }
 
-    fn cell(&self, text: &str, width: usize) -> Text<'static> {
-        let text = Text::raw(if self.by_end { cut_start(text, width) } else { cut(text, width) });
-        if self.right { text.right_aligned() } else { text }
+    /// A column that is never cut.
+    pub(in crate::tui) fn subject(title: &str) -> Self {
+        Self { fit: Fit::Subject, ..Self::text(title) }
+    }
+
+    /// A right-aligned column.
+    pub(in crate::tui) fn number(title: &str) -> Self {
+        Self { fit: Fit::Number, ..Self::text(title) }
+    }
+
+    pub(in crate::tui) fn bar() -> Self {
+        Self { fit: Fit::Bar, ..Self::text("") }
     }
 }
 
-/// Columns that are as wide as what is in them, as far as there is room.
-pub(in crate::tui) fn fitted(columns: &[(&str, usize)], lines: &[Line<'_>], width: usize) -> Vec<Head> {
-    let column = |(at, column): (usize, &(&str, usize))| {
-        Head::fitting(at, *column, lines.iter().filter_map(|line| line.cells.get(at)))
-    };
-    let mut heads: Vec<Head> = columns.iter().enumerate().map(column).collect();
-    make_room(&mut heads, width);
-    heads
+/// The cells of a row, escaped.
+#[derive(Clone, Debug, Default)]
+pub(in crate::tui) struct Cells {
+    pub(in crate::tui) status: Status,
+    /// Added to the style of the status.
+    pub(in crate::tui) style: Style,
+    pub(in crate::tui) cells: Vec<Line<'static>>,
 }
 
-/// The width that is left after the last column.
-pub(super) fn spare(heads: &[Head], width: usize) -> usize {
-    width.saturating_sub(placed(heads, usize::MAX).last().map_or(0, |(_, place)| place.end))
+#[derive(Debug, Default)]
+pub(in crate::tui) struct Grid {
+    pub(in crate::tui) columns: Vec<Column>,
+    /// How many columns after the first are scrolled out.
+    skipped: usize,
+    /// The column that rows are sorted by, and whether the greatest come first.
+    pub(in crate::tui) sorted: Option<(usize, bool)>,
 }
 
-/// Narrows the widest columns until the last one is seen in a width: all of it, or enough to read by.
-pub(super) fn make_room(heads: &mut [Head], width: usize) {
-    /// What is enough of the last column, and what others keep.
-    const ENOUGH: usize = 12;
-    let Some((last, others)) = heads.split_last_mut() else {
-        return;
-    };
-    let gaps = GAP.saturating_mul(others.len()).saturating_add(SIGN);
-    let room = width.saturating_sub(gaps).saturating_sub(last.width.min(ENOUGH));
-    loop {
-        let taken = others.iter().map(|head| head.width);
-        if taken.fold(0, usize::saturating_add) <= room {
-            return;
+impl Grid {
+    pub(in crate::tui) fn new(columns: Vec<Column>) -> Self {
+        Self { columns, ..Self::default() }
+    }
+
+    /// The lines that the headings take: none if no column has a title.
+    pub(in crate::tui) fn header_height(&self) -> usize {
+        self.columns.iter().any(|column| !column.title.is_empty()).into()
+    }
+
+    /// Widens the columns for some rows.
+    pub(in crate::tui) fn measure<'r>(&mut self, rows: impl IntoIterator<Item = &'r Cells>) {
+        for row in rows {
+            for (column, cell) in self.columns.iter_mut().zip(&row.cells) {
+                column.width = column.width.max(cell.width());
+            }
         }
-        match others.iter_mut().filter(|head| head.width > head.name.len().max(ENOUGH)).max_by_key(|head| head.width) {
-            Some(widest) => widest.width = widest.width.saturating_sub(1),
-            _ => return,
-        }
     }
-}
 
-/// The columns of the screen that each of them has, as far as there is room.
-fn placed(heads: &[Head], width: usize) -> impl Iterator<Item = (&Head, std::ops::Range<usize>)> {
-    let mut next = SIGN;
-    heads.iter().map_while(move |head| {
-        let from = next;
-        let end = from.saturating_add(head.width).min(width);
-        next = end.saturating_add(GAP);
-        (from < end).then_some((head, from..end))
-    })
-}
+    /// Forgets the widths of the rows seen so far.
+    pub(in crate::tui) fn shrink(&mut self) {
+        self.columns.iter_mut().for_each(|column| column.width = display_width(&column.title));
+    }
 
-/// The cell whose column is at a place of a line.
-pub(in crate::tui) fn at(heads: &[Head], column: usize) -> Option<usize> {
-    placed(heads, usize::MAX).find(|(_, place)| place.contains(&column)).map(|(head, _)| head.cell)
-}
+    /// Scrolls horizontally.
+    pub(in crate::tui) fn scroll(&mut self, right: bool) {
+        let last = self.columns.len().saturating_sub(2);
+        self.skipped = if right { last.min(self.skipped + 1) } else { self.skipped.saturating_sub(1) };
+    }
 
-/// A line on the screen.
-#[derive(Clone, Copy, Debug)]
-pub(in crate::tui) struct Line<'c> {
-    pub(in crate::tui) sign: Option<Sign>,
-    /// A text for each column, escaped.
-    pub(in crate::tui) cells: &'c [String],
-    pub(in crate::tui) role: Role,
-}
+    fn title(&self, index: usize, column: &Column) -> String {
+        let arrow = self.sorted.filter(|(by, _)| *by == index).map_or("", |(_, down)| if down { "▼" } else { "▲" });
+        format!("{}{arrow}", column.title)
+    }
 
-/// Draws names and lines; `chosen` is counted from the first of these lines.
-pub(in crate::tui) fn draw<'c>(
-    heads: &[Head],
-    lines: impl Iterator<Item = Line<'c>>,
-    chosen: usize,
-    canvas: &mut Canvas<'_>,
-) {
-    let theme = canvas.theme;
-    let heads: Vec<(&Head, usize)> =
-        placed(heads, canvas.area.width.into()).map(|(head, place)| (head, place.len())).collect();
-    let names = heads.iter().map(|(head, width)| Cell::new(head.cell(&head.name, *width)));
-    let names = Row::new(std::iter::once(Cell::new("")).chain(names)).style(theme.style(Role::Label));
-    let row = |line: Line<'c>| {
-        let sign =
-            line.sign.map_or_else(|| Cell::new(""), |sign| Cell::new(sign.glyph()).style(theme.style(sign.role())));
-        let cells = heads.iter().map(|(head, width)| {
-            let text = line.cells.get(head.cell).map_or("", String::as_str);
-            let role = if text == "-" { Role::Faint } else { line.role };
-            Cell::new(head.cell(text, *width)).style(theme.style(role))
+    /// The visible columns with their indexes and widths.
+    fn fit(&self, width: usize) -> Vec<(usize, &Column, usize)> {
+        let mut left = (width + GAP).saturating_sub(SYMBOL + 1);
+        let mut visible = Vec::new();
+        for (index, column) in self.columns.iter().enumerate().filter(|(index, _)| *index == 0 || *index > self.skipped)
+        {
+            let (room, title) = (left.saturating_sub(GAP), display_width(&self.title(index, column)));
+            let wanted = column.width.min(if column.fit == Fit::Text { CAP } else { usize::MAX }).max(title);
+            if wanted > room && index > 0 && (matches!(column.fit, Fit::Bar | Fit::Number) || room < MIN_CUT.max(title))
+            {
+                break;
+            }
+            if wanted > 0 {
+                visible.push((index, column, wanted.min(room)));
+                left = room - wanted.min(room);
+            }
+        }
+        for (_, column, width) in &mut visible {
+            let more = column.width.saturating_sub(*width).min(left);
+            (*width, left) = (*width + more, left - more);
+        }
+        visible
+    }
+
+    /// The index of the column at a position of a line.
+    pub(in crate::tui) fn column_at(&self, x: usize, width: usize) -> Option<usize> {
+        let mut end = SYMBOL;
+        let found = self.fit(width).into_iter().find(|(.., width)| {
+            end += width + GAP;
+            x < end
         });
-        Row::new(std::iter::once(sign).chain(cells))
-    };
-    let rows: Vec<Row<'_>> = lines.take(canvas.height().saturating_sub(1)).map(row).collect();
-    let widths = heads.iter().map(|(_, width)| u16::try_from(*width).unwrap_or(u16::MAX));
-    let table = Table::new(rows, std::iter::once(1).chain(widths).map(Constraint::Length))
-        .header(names)
-        .column_spacing(GAP as u16)
-        .row_highlight_style(theme.chosen(canvas.focused));
-    let mut state = TableState::new().with_selected(chosen);
-    table.render(canvas.area, canvas.buffer, &mut state);
+        found.map(|(index, ..)| index)
+    }
+
+    /// Draws the headings and `rows`, which begin with the first visible row of `list`.
+    pub(in crate::tui) fn draw<'r>(
+        &self,
+        rows: impl IntoIterator<Item = &'r Cells>,
+        list: &List,
+        canvas: &mut Canvas<'_>,
+    ) {
+        let visible = self.fit(canvas.area.width.into());
+        let to_row = |symbol: Span<'static>, cell: &dyn Fn(usize, &Column) -> Line<'static>| {
+            let cells = visible.iter().map(|(index, column, width)| {
+                let alignment = if column.fit == Fit::Number { Alignment::Right } else { Alignment::Left };
+                truncate(cell(*index, column), *width).alignment(alignment)
+            });
+            // The symbol is one space from its row, where cells are two apart.
+            let mut cells: Vec<Line<'static>> = cells.collect();
+            if let (Some(first), Some((.., width))) = (cells.first_mut(), visible.first()) {
+                let padding = if first.alignment.take() == Some(Alignment::Right) { width - first.width() } else { 0 };
+                first.spans.splice(..0, [symbol, Span::raw(" ".repeat(padding))]);
+            }
+            Row::new(cells)
+        };
+        let rows: Vec<&Cells> = rows.into_iter().take(canvas.height().saturating_sub(self.header_height())).collect();
+        let selected = list.cursor().saturating_sub(list.top());
+        let highlight = theme::selection(rows.get(selected).map_or(Status::Plain, |row| row.status), canvas.focus);
+        let rows = rows.into_iter().map(|row| {
+            let symbol = Span::styled(format!(" {} ", row.status.symbol()), row.status.symbol_style());
+            let cell = |index: usize, _: &Column| row.cells.get(index).cloned().unwrap_or_default();
+            to_row(symbol, &cell).style(row.status.row_style().patch(row.style))
+        });
+        let widths = visible.iter().map(|(index, _, width)| (width + if *index == 0 { SYMBOL } else { 0 }) as u16);
+        let mut table = Table::new(rows, widths.map(Constraint::Length)).column_spacing(GAP as u16);
+        if self.header_height() > 0 {
+            let before = Span::raw(if self.skipped > 0 { " ‹ " } else { "   " });
+            table = table.header(to_row(before, &|index, column| self.title(index, column).into()).style(theme::DIM));
+        }
+        table.row_highlight_style(highlight).render(
+            canvas.area,
+            canvas.buffer,
+            &mut TableState::new().with_selected(selected),
+        );
+        if self.header_height() > 0
+            && visible
+                .last()
+                .is_some_and(|(index, ..)| self.columns.iter().skip(index + 1).any(|column| column.width > 0))
+        {
+            canvas.line(0).write_right("›", theme::ACCENT);
+        }
+    }
+
+    /// Says that there are no rows.
+    pub(in crate::tui) fn draw_empty(message: &str, canvas: &mut Canvas<'_>) {
+        for (line, text) in
+            textwrap::wrap(message, usize::from(canvas.area.width).saturating_sub(SYMBOL)).iter().enumerate()
+        {
+            canvas.line(line).write(&format!("   {text}"), theme::DIM);
+        }
+    }
 }
 
-/// Says that there are no lines.
-pub(in crate::tui) fn none(words: &str, canvas: &mut Canvas<'_>) {
-    let faint = canvas.style(Role::Faint);
-    canvas.line(1).write(&format!("   {words}"), faint);
+/// The start of a line, with `…` if it is too wide.
+fn truncate(mut line: Line<'static>, width: usize) -> Line<'static> {
+    if line.width() > width {
+        let mut left = width;
+        line.spans.retain_mut(|span| {
+            let fits = span.width() < left;
+            if !fits {
+                span.content = cut(&format!("{} ", span.content), left).into();
+            }
+            left = if fits { left - span.width() } else { 0 };
+            !span.content.is_empty()
+        });
+    }
+    line
 }

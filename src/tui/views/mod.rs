@@ -1,58 +1,63 @@
 //! The views and their registry.
 //!
-//! A view is one file: a type with [`View`], and a line in [`VIEWS`]. From that line follow its number key,
-//! its name at `:`, its place among the tabs and its line in the help. Views know nothing of each other;
-//! they say with a [`Step`] where a key leads.
+//! A view fills one panel: a type with [`View`], or a [`listing::Source`] of rows. A line in [`VIEWS`] makes a screen
+//! of one or more views; from it follow the number key, the name at `:`, the tab and the line in the help. Views know
+//! nothing of each other; they say with a [`Step`] where a key leads.
 
+mod configs;
+pub(super) mod controllers;
+mod copies;
 pub(super) mod diff;
-mod effective;
 mod features;
-pub(super) mod grid;
-pub(super) mod listing;
-pub(super) mod output;
-pub(super) mod page;
-mod quorum;
+mod grid;
+pub(super) mod in_force;
+mod listing;
+pub(super) mod overview;
+pub(super) mod paths;
+mod problems;
 pub(super) mod records;
 pub(super) mod table;
+mod timeline;
 mod tree;
 
 use super::keys::Command;
-use super::layout::Share;
+use super::layout::Placement;
 use super::list::List;
+use super::matcher::Matcher;
 use super::pen::Canvas;
 use super::world::World;
-use crate::ids::{Offset, Uuid};
+use crate::ids::{Offset, Timestamp};
 use crate::model::Kind;
+use crate::page::Page;
 use crate::source::RecordRef;
+use crate::text::Span;
 use crate::tree::Node;
-use crate::tui::changes::SharedAbout;
-use diff::DiffView;
-use effective::Effective;
-use features::Features;
-use listing::ListingView;
-use page::{PageView, What};
-use quorum::Quorum;
-use records::RecordsView;
+use std::path::PathBuf;
+use std::sync::Arc;
 use table::TableView;
-use tree::TreeView;
 
-/// A view by its index in the registry.
+/// A screen of the registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum ViewId {
     Overview,
+    Timeline,
     Topics,
-    Brokers,
-    Quorum,
+    Nodes,
     Configs,
     Security,
+    Tree,
     Records,
     Problems,
-    Tree,
     Partitions,
+    Controllers,
+    Copies,
     Features,
     Files,
-    Diff,
+    Changes,
 }
+
+/// Opens the panels of a screen.
+type Open = fn(&World) -> Vec<Box<dyn View>>;
 
 /// A line of the registry.
 pub(super) struct Entry {
@@ -61,71 +66,57 @@ pub(super) struct Entry {
     pub(super) name: &'static str,
     /// One line of help.
     pub(super) about: &'static str,
-    /// What it first shows.
-    pub(super) open: fn(&World) -> Box<dyn View>,
+    pub(super) open: Open,
 }
 
-const fn entry(id: ViewId, name: &'static str, about: &'static str, open: fn(&World) -> Box<dyn View>) -> Entry {
+const fn entry(id: ViewId, name: &'static str, about: &'static str, open: Open) -> Entry {
     Entry { id, name, about, open }
 }
 
-/// How many of the views have a tab and a number: the first ones.
-pub(super) const TABS: usize = 8;
+/// How many of the screens have a tab and a number: the first ones.
+pub(super) const TABS: usize = 9;
 
-/// All views.
 pub(super) static VIEWS: &[Entry] = &[
-    entry(ViewId::Overview, "Overview", "cluster health, and what to do", |_| PageView::open(What::Overview)),
-    entry(ViewId::Topics, "Topics", "topics and their partitions", |world| TableView::open(&[Kind::Topic], world)),
-    entry(ViewId::Brokers, "Brokers", "brokers and the partitions on them", |world| {
-        TableView::open(&[Kind::Broker], world)
+    entry(ViewId::Overview, "Overview", "how the cluster is, and what to do", overview::open),
+    entry(ViewId::Timeline, "Timeline", "what happened, and for how long", |w| vec![timeline::open(w)]),
+    entry(ViewId::Topics, "Topics", "topics and their partitions", |w| vec![TableView::open(Kind::Topic, w)]),
+    entry(ViewId::Nodes, "Nodes", "controllers, brokers, and each node's copy of the log", |w| {
+        vec![controllers::open(w), TableView::open(Kind::Broker, w), copies::open(w)]
     }),
-    entry(ViewId::Quorum, "Quorum", "controllers and voters", |world| ListingView::open(Quorum, world)),
-    entry(ViewId::Configs, "Configs", "dynamic configs; again: static configs", |world| {
-        TableView::open(&[Kind::Config, Kind::StaticConfig], world)
+    entry(ViewId::Configs, "Configs", "broker configs that differ; dynamic configs", |w| {
+        vec![configs::open_brokers(w), TableView::open(Kind::Config, w)]
     }),
-    entry(ViewId::Security, "Security", "ACLs; again: SCRAM users, quotas, delegation tokens", |world| {
-        TableView::open(&[Kind::Acl, Kind::Scram, Kind::Quota, Kind::Token], world)
+    entry(ViewId::Security, "Security", "ACLs, SCRAM users, quotas and delegation tokens", |w| {
+        [Kind::Acl, Kind::Scram, Kind::Quota, Kind::Token].map(|kind| TableView::open(kind, w)).into()
     }),
-    entry(ViewId::Records, "Records", "the log, record by record", RecordsView::open),
-    entry(ViewId::Problems, "Problems", "what is wrong, and what to do", |_| PageView::open(What::Problems)),
-    entry(ViewId::Tree, "Tree", "the tree of kafka-metadata-shell and more", |world| Box::new(TreeView::new(world))),
-    entry(ViewId::Partitions, "Partitions", "the partitions of all topics", |world| {
-        TableView::open(&[Kind::Partition], world)
+    entry(ViewId::Tree, "Tree", "the tree of kafka-metadata-shell", |w| vec![tree::open(w)]),
+    entry(ViewId::Records, "Records", "the log, record by record", |w| vec![records::open(w)]),
+    entry(ViewId::Problems, "Problems", "what is wrong, and how to fix it", |w| vec![problems::open(true, w)]),
+    entry(ViewId::Partitions, "Partitions", "the partitions of all topics", |w| {
+        vec![TableView::open(Kind::Partition, w)]
     }),
-    entry(ViewId::Features, "Features", "feature levels, and which upgrades are possible", |world| {
-        ListingView::open(Features, world)
-    }),
-    entry(ViewId::Files, "Files", "the files that were read, and those that were ignored", |world| {
-        TableView::open(&[Kind::File], world)
-    }),
-    entry(ViewId::Diff, "Diff", "what changed", DiffView::open),
+    entry(ViewId::Controllers, "Controllers", "voters, and decommissioned controllers", |w| vec![controllers::open(w)]),
+    entry(ViewId::Copies, "Copies", "each node's copy of the log, and its lag", |w| vec![copies::open(w)]),
+    entry(ViewId::Features, "Features", "feature levels, and which upgrades are possible", |w| vec![features::open(w)]),
+    entry(ViewId::Files, "Files", "the files that were read or ignored", |w| vec![TableView::open(Kind::File, w)]),
+    entry(ViewId::Changes, "Changes", "what changed since the mark", |w| vec![diff::open(w)]),
 ];
-
-/// The effective configs of the selected broker or topic.
-pub(super) fn configs_of(object: &Object, world: &World) -> Option<Box<dyn View>> {
-    let Object::Node(node) = object else {
-        return None;
-    };
-    let of = Effective::of(&world.tree(), node)?;
-    Some(ListingView::open(of, world))
-}
-
-/// The partitions of a topic.
-pub(super) fn partitions_of(topic: Uuid, world: &World) -> Box<dyn View> {
-    TableView::of_topic(topic, world)
-}
 
 impl ViewId {
     pub(super) fn entry(self) -> Option<&'static Entry> {
         VIEWS.iter().find(|entry| entry.id == self)
     }
 
-    /// The view that shows what is in a directory of the tree, where one does.
-    pub(super) fn of(node: &Node) -> Option<Self> {
+    pub(super) fn has_tab(self) -> bool {
+        VIEWS.iter().take(TABS).any(|entry| entry.id == self)
+    }
+
+    /// The screen that shows the contents of a directory of the tree, where one does.
+    pub(super) fn for_node(node: &Node) -> Option<Self> {
         Some(match node {
             Node::Topics | Node::TopicsBy(_) => Self::Topics,
-            Node::Cluster | Node::Objects(Kind::Broker) => Self::Brokers,
-            Node::Quorum | Node::Objects(Kind::Voter | Kind::Controller) => Self::Quorum,
+            Node::Cluster | Node::Objects(Kind::Broker) => Self::Nodes,
+            Node::Quorum | Node::Objects(Kind::Voter | Kind::Controller) => Self::Controllers,
             Node::Configs => Self::Configs,
             Node::Acls | Node::Objects(Kind::Acl) => Self::Security,
             Node::Objects(Kind::Feature) => Self::Features,
@@ -135,33 +126,82 @@ impl ViewId {
         })
     }
 
-    /// Finds a view by a unique, case-insensitive prefix.
+    /// Finds a screen by a unique, case-insensitive prefix.
     pub(super) fn named(name: &str) -> Option<Self> {
         let mut found = Self::beginning(name);
         let first = found.next()?;
-        let only = first.name.len() == name.len() || found.next().is_none();
-        only.then_some(first.id)
+        (first.name.len() == name.len() || found.next().is_none()).then_some(first.id)
     }
 
-    /// The views with this prefix.
+    /// The screens with this prefix.
     pub(super) fn beginning(name: &str) -> impl Iterator<Item = &'static Entry> {
-        let begins = move |entry: &&Entry| {
-            let start = entry.name.get(..name.len()).filter(|start| !start.is_empty());
-            start.is_some_and(|start| start.eq_ignore_ascii_case(name))
-        };
-        VIEWS.iter().filter(begins)
+        VIEWS.iter().filter(move |entry| {
+            entry.name.get(..name.len()).is_some_and(|start| !start.is_empty() && start.eq_ignore_ascii_case(name))
+        })
     }
 }
 
 /// The selection of a view.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Object {
-    /// A node of the tree.
     Node(Node),
-    /// A record of the log.
     Record(RecordRef),
-    /// Something else, with its details.
-    About(SharedAbout),
+    /// Shared, because views are asked for their selection after every key.
+    About(Arc<About>),
+}
+
+/// Details that a view writes itself. Texts are raw.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct About {
+    pub(super) title: String,
+    /// The tree path or query of the object that they are about; may be empty.
+    pub(super) path: String,
+    /// The record behind it, one of the state on the screen.
+    pub(super) record: Option<RecordRef>,
+    pub(super) page: Page,
+}
+
+/// Something that can be opened.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Target {
+    /// The details of the selection.
+    Details,
+    View(ViewId),
+    /// The view in which a node is best seen.
+    Node(Node),
+    /// The same by its path or its notation (`broker:2`); it may not exist in this state.
+    Path(String),
+    InTree(Node),
+    /// The rows that meet a condition, as `--where` takes it. The title is raw.
+    Table {
+        kind: Kind,
+        title: String,
+        condition: String,
+    },
+    Record(RecordRef),
+    RecordAt(Offset),
+    /// The overview of the cluster after an offset, or at a time.
+    Moment(Offset),
+    Time(Timestamp),
+    /// The differences between the states at two offsets.
+    Changes(Offset, Offset),
+    /// The timeline, at the event that includes an offset.
+    Event(Offset),
+    /// Another node's metadata directory.
+    Copy(PathBuf),
+}
+
+impl Target {
+    /// Reads the link of a page's row: a tree path, `?CONDITION` for partitions, or `@OFFSET` for a record.
+    pub(super) fn from_link(link: &str) -> Self {
+        match (link.strip_prefix('?'), link.strip_prefix('@').and_then(|offset| offset.parse().ok())) {
+            (Some(condition), _) => {
+                Self::Table { kind: Kind::Partition, title: condition.to_owned(), condition: condition.to_owned() }
+            }
+            (_, Some(offset)) => Self::RecordAt(Offset(offset)),
+            (None, None) => Self::Path(link.to_owned()),
+        }
+    }
 }
 
 /// Where a key leads.
@@ -169,58 +209,64 @@ pub(super) enum Object {
 pub(super) enum Step {
     /// It is done, or the view has no use for it.
     Stay,
-    /// Into another view of what was selected; Escape comes back.
-    Into(Box<dyn View>),
-    /// Another one in place of this.
-    Instead(Box<dyn View>),
-    /// Back to where this view was opened from.
-    Back,
-    /// To the details.
-    Detail,
-    /// To a record in the log.
-    Record(RecordRef),
-    /// To the record at an offset.
-    Offset(Offset),
-    /// To where an object is best seen.
-    Visit(Node),
-    /// To where a page leads.
-    Follow(String),
     /// Stay, and show a message.
     Say(String),
+    /// Back to where this view was opened from.
+    Back,
+    Go(Target),
 }
 
-/// One view. All texts that it hands out are escaped.
+/// The content of one panel. All texts that it hands out are escaped.
 pub(super) trait View: std::fmt::Debug {
-    /// Its crumb: where it is, in a word or two.
-    fn crumb(&self, world: &World) -> String;
+    fn title(&self) -> String;
 
-    /// The row count and filter, for the title.
-    fn count(&self, world: &World) -> Option<String>;
+    /// The row count and filter, which follow the title.
+    fn summary(&self, world: &World) -> Option<String>;
 
-    fn chosen(&self, world: &World) -> Option<Object>;
+    /// The lines that it would fill without a filter; 0 if its title says it all.
+    fn height(&self) -> usize;
+
+    fn selected(&self, world: &World) -> Option<Object>;
+
+    /// Handles a command, given the visible height.
+    fn act(&mut self, command: Command, world: &World, height: usize) -> Step;
+
+    /// Collects task results and clamps the cursor. Called after every action, before `draw`.
+    fn update(&mut self, world: &World, size: (usize, usize));
+
+    fn draw(&self, world: &World, canvas: &mut Canvas<'_>);
+
+    /// Catches up with another state, keeping the position.
+    fn reload(&mut self, world: &World);
+
+    /// The equivalent command, without PATH.
+    fn command_line(&self, world: &World) -> Vec<String>;
+
+    /// The cursor and window.
+    fn list(&self) -> &List;
+
+    fn list_mut(&mut self) -> &mut List;
 
     /// The view's own commands, besides moving, filtering and those for any object.
     fn offers(&self) -> &'static [Command] {
         &[]
     }
 
-    /// Handles a command, given the visible height.
-    fn act(&mut self, command: Command, world: &World, height: usize) -> Step;
-
-    /// Collects task results and clamps the cursor. Called after every action, before `draw`.
-    fn settle(&mut self, world: &World, size: (usize, usize));
-
-    fn draw(&self, world: &World, canvas: &mut Canvas<'_>);
-
-    /// The table to switch to when the view's key is pressed again.
-    fn next_table(&mut self, _world: &World) {}
-
-    /// The names of the columns that its rows can be sorted by.
-    fn columns(&self) -> Vec<String> {
-        Vec::new()
+    /// What the footer says that Enter does.
+    fn open_label(&self) -> &'static str {
+        "open"
     }
 
-    /// Sorts by one of them; by the same one again the other way.
+    fn placement(&self) -> Placement {
+        Placement::Beside { from: 150, percent: 42 }
+    }
+
+    /// The names of the columns that its rows can be sorted by, and the index of the current one.
+    fn columns(&self) -> (Vec<String>, usize) {
+        (Vec::new(), 0)
+    }
+
+    /// Sorts by one of them; by the same one again in reverse.
     fn sort(&mut self, _column: usize, _world: &World) {}
 
     /// Whether the rows are up to date. Until then, keys that act on a row must wait.
@@ -228,54 +274,23 @@ pub(super) trait View: std::fmt::Debug {
         true
     }
 
-    /// Whether it shows command output, which the next command replaces.
-    fn is_output(&self) -> bool {
-        false
-    }
-
-    /// Whether it shows the diagnosis.
-    fn shows_diagnosis(&self) -> bool {
-        false
-    }
-
-    /// How it shares the screen with the details.
-    fn share(&self) -> Share {
-        Share::TABLE
-    }
-
-    /// The cursor and window. A view without one overrides the methods that use it.
-    fn list(&self) -> Option<&List> {
-        None
-    }
-
-    /// Mutable access to the same.
-    fn list_mut(&mut self) -> Option<&mut List> {
-        None
-    }
-
-    /// A click on a place inside, in columns and lines from its top left.
-    fn click(&mut self, (_, line): (usize, usize), double: bool, world: &World) -> Step {
-        let is_chosen = self.list_mut().is_some_and(|list| list.choose_line(line));
-        match is_chosen && double {
-            true => self.act(Command::Open, world, 1),
-            false => Step::Stay,
-        }
-    }
-
-    /// Moves the window over the lines.
-    fn scroll(&mut self, by: isize, height: usize) {
-        if let Some(list) = self.list_mut() {
-            list.scroll(by, height);
-        }
-    }
-
     /// The progress of its background task, in percent.
     fn busy(&self) -> Option<usize> {
         None
     }
 
-    /// The text that it is filtered by; none when it has no filter.
-    fn filter(&self) -> Option<&str> {
+    /// A click, in columns and lines from the top left.
+    fn click(&mut self, (_, line): (usize, usize), double: bool, world: &World) -> Step {
+        if self.list_mut().select_line(line) && double { self.act(Command::Open, world, 1) } else { Step::Stay }
+    }
+
+    /// Moves the window over the lines.
+    fn scroll(&mut self, by: isize, height: usize) {
+        self.list_mut().scroll(by, height);
+    }
+
+    /// The current filter; None if the view cannot be filtered.
+    fn filter(&self) -> Option<&Matcher> {
         None
     }
 
@@ -293,34 +308,44 @@ pub(super) trait View: std::fmt::Debug {
         Step::Stay
     }
 
-    /// What the filter found or what is wrong with it, beside the prompt.
-    fn filter_hint(&self) -> String {
-        String::new()
+    /// Drops the filter, and stays at the selected row.
+    fn clear_filter(&mut self, world: &World) -> Step {
+        self.begin_filter();
+        self.end_filter(false, world)
     }
 
-    /// Goes to a node. Whether it has a row for it.
-    fn reveal(&mut self, _node: &Node, _world: &World) -> bool {
+    /// What the filter found or what is wrong with it, above the prompt.
+    fn filter_hint(&self) -> String {
+        match self.filter().filter(|filter| !filter.is_empty()) {
+            Some(_) => format!("{} found", self.list().len()),
+            None => "text, !text to exclude, or a regular expression: a|b".to_owned(),
+        }
+    }
+
+    /// Selects an object. Returns whether there is a row for it.
+    fn reveal(&mut self, _object: &Object, _world: &World) -> bool {
         false
     }
 
-    /// Goes to a record.
-    fn reveal_record(&mut self, _at: RecordRef, _world: &World) {}
+    /// Selects the event that includes an offset.
+    fn reveal_event(&mut self, _offset: Offset, _world: &World) {}
+}
 
-    /// Refreshes after a reload or time move, keeping the position.
-    fn renew(&mut self, world: &World);
+/// The words of a command that has no spaces inside its arguments.
+fn arguments(command: &str) -> Vec<String> {
+    command.split(' ').map(str::to_owned).collect()
+}
 
-    /// The equivalent command, without PATH.
-    fn command_line(&self, world: &World) -> Vec<String>;
+/// A duration without the noise: whole seconds, and from ten minutes on whole minutes.
+pub(super) fn rounded(millis: i64) -> Span {
+    let unit =
+        [(600_000, 60_000), (1000, 1000)].into_iter().find(|(from, _)| millis >= *from).map_or(1, |(_, unit)| unit);
+    Span(millis / unit * unit)
+}
 
-    /// An extra path that precedes PATH in that command.
-    fn path_before(&self) -> Option<String> {
-        None
-    }
-
-    /// The selected line, the first one on the screen, and how many there are.
-    fn place(&self) -> (usize, usize, usize) {
-        self.list().map_or((0, 0, 0), |list| (list.cursor(), list.top(), list.len()))
-    }
+/// A bar of up to `width` cells, empty only for 0.
+fn bar(value: usize, most: usize, width: usize) -> String {
+    "■".repeat(value.saturating_mul(width).div_ceil(most.max(1)).min(width))
 }
 
 #[cfg(test)]

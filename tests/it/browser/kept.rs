@@ -7,10 +7,10 @@ const SAMPLE: &str = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
 #[test]
 fn what_is_copied_is_on_the_clipboard_and_behind_the_browser() {
     let mut session = Session::browse(SAMPLE);
-    session.press("2").see("/image/topics/byName/__transaction_state");
+    session.press("3").see("/image/topics/byName/__transaction_state");
     session.press("y").see("copied");
     session.press(":cd /image/configs/TOPIC:__transaction_state/segment.bytes<Enter>");
-    session.see("▸ TOPIC").see("104857600").press("Y").see("leave: 104857600");
+    session.see("▾ TOPIC").see("104857600").press("Y").see("leave: 104857600");
     session.press("<C-c>");
     assert_eq!(session.end(), Ok(0));
     let path = "/image/topics/byName/__transaction_state";
@@ -21,8 +21,8 @@ fn what_is_copied_is_on_the_clipboard_and_behind_the_browser() {
 #[test]
 fn a_secret_is_copied_as_it_is_shown() {
     let mut session = Session::browse("sample-snapshots/every-record");
-    session.see("━ overview").press(":/image/scram/*/*<Enter>").see("━ tree").press("d").see("[redacted]");
-    session.press("Y").see("copied").press("<C-c>");
+    session.see("1 Overview").press(":/image/scram/*/*<Enter>").see("Tree: ").press("d").see("[redacted]");
+    session.press("qY").see("copied").press("<C-c>");
     session.end().unwrap();
     let copied = session.copied().join("");
     assert!(copied.contains("[redacted]"), "{copied}");
@@ -36,7 +36,7 @@ fn no_colours_are_no_colours() {
             command.arg(SAMPLE);
             command.args(flags);
         });
-        session.see("━ overview").press("2").see("weird_name-1.2");
+        session.see("1 Overview").press("3").see("weird_name-1.2");
         session.until("no cell has a colour", |screen| {
             let cells = (0..30).flat_map(|row| (0..100).map(move |column| (row, column)));
             let mut cells = cells.filter_map(|(row, column)| screen.cell(row, column));

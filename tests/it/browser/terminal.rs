@@ -9,7 +9,7 @@ const SAMPLE: &str = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
 fn a_key_that_quits_is_a_success() {
     for key in ["q", "<C-c>"] {
         let mut session = Session::browse(SAMPLE);
-        session.see("overview").until_taken(true).press(key);
+        session.see("1 Overview").until_taken(true).press(key);
         assert_eq!(session.end(), Ok(0), "{key}");
     }
 }
@@ -20,7 +20,7 @@ fn a_signal_ends_it_as_others_with_the_terminal_as_it_was() {
         [("HUP", "Hangup"), ("INT", "Interrupt"), ("QUIT", "Quit"), ("TERM", "Terminated"), ("ABRT", "Aborted")]
     {
         let mut session = Session::browse(SAMPLE);
-        session.see("overview").until_taken(true);
+        session.see("1 Overview").until_taken(true);
         signal(name, session.process());
         let ended = session.end().expect_err(name);
         assert!(ended.starts_with(status), "{name}: {ended}");
@@ -53,7 +53,7 @@ fn it_can_be_left_while_it_loads() {
 #[test]
 fn it_stops_and_goes_on() {
     let (_folder, pipe) = endless();
-    for (path, seen) in [(SAMPLE, "overview"), (pipe.to_str().unwrap(), "reading")] {
+    for (path, seen) in [(SAMPLE, "1 Overview"), (pipe.to_str().unwrap(), "reading")] {
         for by_key in [true, false] {
             let mut session = Session::shell();
             session.line(&format!("kraftlens {path}"));
@@ -79,11 +79,11 @@ fn it_stops_and_goes_on() {
 fn it_comes_back_after_a_stop_by_force() {
     let mut session = Session::shell();
     session.line(&format!("kraftlens {SAMPLE}"));
-    session.see("overview").until_taken(true);
+    session.see("1 Overview").until_taken(true);
     signal("STOP", session.front());
     // The terminal still has the browser's modes: a line ends with a line feed.
     session.see("Stopped").send(b"fg\n");
-    session.see_no("Stopped").see("overview").press("q");
+    session.see_no("Stopped").see("1 Overview").press("q");
     session.until_taken(false);
 }
 
@@ -93,7 +93,7 @@ fn it_tells_that_an_input_was_cut() {
     let folder = tempfile::tempdir().unwrap();
     plant(folder.path());
     let mut session = Session::browse(folder.path());
-    session.see("overview").press("2").see("topics: 6,000");
+    session.see("1 Overview").press("3").see("Topics: 6,000");
     cut(folder.path());
     session.press("G");
     assert_eq!(session.end(), Ok(2));
@@ -105,8 +105,8 @@ fn what_was_read_whole_cannot_be_cut() {
     let folder = tempfile::tempdir().unwrap();
     plant(folder.path());
     let mut session = Session::browse_with(folder.path(), &["--no-mmap"]);
-    session.see("overview").until_taken(true);
+    session.see("1 Overview").until_taken(true);
     cut(folder.path());
-    session.press("2").see("topics: 6,000").press("Gq");
+    session.press("3").see("Topics: 6,000").press("Gq");
     assert_eq!(session.end(), Ok(0));
 }

@@ -16,7 +16,7 @@ fn every_sample_opens() {
             text.split_once("/metadataVersion\",\"kind\":\"file\",\"text\":\"Optional[").expect("a metadata.version");
         let (level, _) = level.split_once(']').unwrap();
         let mut session = Session::browse(&golden.sample);
-        session.see("━ overview").press(":features<Enter>").see("━ features").see(&format!("{level} ("));
+        session.see("1 Overview").press(":features<Enter>").see("Features: ").see(&format!("{level} ("));
         session.press("<C-c>");
         assert_eq!(session.end(), Ok(0), "{}", golden.name());
     }
@@ -27,18 +27,18 @@ fn every_view_is_a_key_away() {
     let mut session = Session::browse(SAMPLE);
     // What stands in it is what Kafka's shell says of these files.
     for (key, heading, seen) in [
-        ("2", "━ topics: 7", "weird_name-1.2"),
-        ("3", "━ brokers: 3", "PLAINTEXT localhost:19001"),
-        ("4", "━ quorum: 2", "CONTROLLER localhost:19102"),
-        ("5", "━ configs: 16", "cleanup.policy"),
-        ("6", "━ acls: 3", "User:carol"),
-        ("6", "━ scram: 1", "SCRAM-SHA-256"),
-        ("7", "━ records", "broker registration change"),
-        ("8", "━ problems", "Nothing is wrong."),
-        ("1", "━ overview", "MkU3OEVBNTcwNTJENDM2Qg"),
-        ("t", "━ tree", "▸ clientQuotas"),
-        (":features<Enter>", "━ features", "eligible.leader.replicas.version"),
-        (":partitions<Enter>", "━ partitions: 19", "__transaction_state"),
+        ("2", "Timeline: ", "controller 3003"),
+        ("3", "Topics: 7", "weird_name-1.2"),
+        ("4", "Brokers: 3", "localhost:19001"),
+        ("5", "Dynamic configs: 16", "cleanup.policy"),
+        ("6", "ACLs: 3", "User:carol"),
+        ("6", "SCRAM credentials: 1", "SCRAM-SHA-256"),
+        ("7", "Tree: ", "▸ clientQuotas"),
+        ("8", "Records: ", "broker registration change"),
+        ("9", "Problems: 0", "■ shut down"),
+        ("1", "Cluster", "MkU3OEVBNTcwNTJENDM2Qg"),
+        (":features<Enter>", "Features: ", "eligible.leader.replicas.version"),
+        (":partitions<Enter>", "Partitions: 19", "__transaction_state"),
     ] {
         session.press(key).see(heading).see(seen);
     }
@@ -50,7 +50,7 @@ fn every_view_is_a_key_away() {
 #[test]
 fn filters_jumps_and_drills() {
     let mut session = Session::browse(SAMPLE);
-    session.press("2").see("weird_name-1.2");
+    session.press("3").see("weird_name-1.2");
     session.press("/pay").see_no("weird_name-1.2");
     session.see("payments").press("<Enter>").see("? help");
     session.press("<Enter>").see("payments: 5 partitions");
@@ -60,7 +60,7 @@ fn filters_jumps_and_drills() {
     session.see("6 found").press("<C-u>minIsr > ").see("/minIsr >");
     session.press("<Esc>").see("? help");
     session.press(":cd /image/topics/byName/ord<Tab><Enter>");
-    session.see("━ tree").see("▸ orders").see("/image/topics/byName/orders");
+    session.see("Tree: ").see("▾ orders").see("/image/topics/byName/orders");
     session.press("<C-c>");
     assert_eq!(session.end(), Ok(0));
 }
@@ -72,9 +72,9 @@ fn an_object_leads_to_its_bytes_its_record_and_its_history() {
     session.press(":partitions<Enter>/orders-3").see("1 found").press("<Enter>");
     session.press("b").see("Kw2VS5wuTUquOQK7Rq2PBQ");
     // The list is there, and not only the record that is looked for.
-    session.press("<Enter>").see("━ records").see("offset 221").see("weird_name-1.2-0");
-    session.press("H").see("━ history: 9").see("(offset 221)").see("2 -> none");
-    session.press("<Esc>").see("━ records");
+    session.press("<Enter>").see("Records: ").see("offset 221").see("weird_name-1.2-0");
+    session.press("H").see("History").see("2 -> none");
+    session.press("<Esc>").see("Records: ");
     session.press(":offset 163").see("partition change");
     session.press("<Enter>").see("offset 163").press("q");
     assert_eq!(session.end(), Ok(0));
@@ -83,13 +83,13 @@ fn an_object_leads_to_its_bytes_its_record_and_its_history() {
 #[test]
 fn the_screen_follows_the_size_of_the_terminal() {
     let mut session = Session::browse(SAMPLE);
-    session.press("2").see("weird_name-1.2");
+    session.press("3").see("weird_name-1.2");
     session
         .resize(40, 10)
-        .see("topics: 7")
+        .see("Topics: 7")
         .see_no("weird_name-1.2")
         // Only the program leaves out names: it has seen the new size, and not only the terminal.
-        .see_no("3 Brokers");
+        .see_no("4 Nodes");
     session.press("G").see("weird_name-1.2");
     session.resize(30, 5).see("terminal too small");
     session.resize(160, 50).see("weird_name-1.2");
@@ -102,14 +102,14 @@ fn the_screen_follows_the_size_of_the_terminal() {
 #[test]
 fn a_key_beside_a_change_of_the_size_is_not_lost() {
     let mut session = Session::browse(SAMPLE);
-    session.press("2").see("weird_name-1.2");
+    session.press("3").see("weird_name-1.2");
     for round in 0..20 {
         for (rows, key, topic) in [(20, "G", "weird_name-1.2"), (30, "g", "__transaction_state")] {
             session.resize(100, rows).press(key);
             session.until(&format!("round {round}: {key} and {rows} rows"), |screen| {
                 let lines: Vec<String> = screen.rows(0, 100).collect();
                 lines.last().is_some_and(|line| line.contains("? help"))
-                    && lines.iter().any(|l| l.starts_with(&format!("/image/topics/byName/{topic}")))
+                    && lines.iter().any(|l| l.contains(&format!("/image/topics/byName/{topic}")))
             });
         }
     }
@@ -120,13 +120,12 @@ fn a_key_beside_a_change_of_the_size_is_not_lost() {
 #[test]
 fn the_commands_of_the_metadata_shell_work_inside() {
     let mut session = Session::browse(SAMPLE);
-    session.see("━ overview").press(":ls /image/topics/byN<Tab>");
+    session.see("1 Overview").press(":ls /image/topics/byN<Tab>");
     session.see(":ls /image/topics/byName/").press("<Enter>");
-    session.see("━ overview › ls").see("weird_name-1.2");
-    session.see("? help");
+    session.see("▾ byName").see("weird_name-1.2").see("? help");
     session.press(":<Up>").see(":ls /image/topics/byName/").press("<Esc>");
-    session.see("? help").press(":cd /image/cluster<Enter>").see("━ tree");
-    session.press(":ls<Enter>").see("› ls /image/cluster").see("brokers");
+    session.see("? help").press(":cd /image/cluster<Enter>").see("▸ brokers");
+    session.press(":cat brokers/1<Enter>").see("rack-1");
     session.press("<C-c>");
     assert_eq!(session.end(), Ok(0));
 }
@@ -136,16 +135,16 @@ fn the_commands_of_the_metadata_shell_work_inside() {
 #[test]
 fn other_moments_are_gone_to_marked_and_compared() {
     let mut session = Session::browse(SAMPLE);
-    session.see("━ overview").press(":partitions<Enter>").see("━ partitions: 19");
+    session.see("1 Overview").press(":partitions<Enter>").see("Partitions: 19");
     session.press(":@163<Enter>").see("(offset 163) · ");
     session.see("partition orders-2  leader 3 -> 2");
     // The mark is for where the keys before it lead.
     session.press("m").see("mark at 163");
     session.press(":@186<Enter>").see("(offset 186) · ").press("D");
-    session.see("since the mark at").see("- ✗ voter 3003");
+    session.see("Changes: ").see("3003");
     session.press("$").see("--from 163 --to 186");
     // Commands tell of the same moment.
-    session.press(":list voters<Enter>").see("› list voters: 3 lines");
+    session.press(":list voters<Enter>").see("Voters: 2");
     session.press("$").see(&format!("list voters {SAMPLE} --at 186"));
     session.press(":end<Enter>").see("the end");
     session.press("<C-c>");
@@ -153,11 +152,19 @@ fn other_moments_are_gone_to_marked_and_compared() {
 }
 
 #[test]
-fn one_of_several_nodes_is_chosen() {
+fn several_nodes_open_as_one_cluster() {
     let mut session = Session::browse("sample-snapshots/kafka-4.4.0-dynamic");
-    session.see("4 nodes below").see("controller-3003").see("MkU3OEVBN");
-    session.press("j<Enter>").see("━ overview").see("controller 3001").press("q");
-    session.see("4 nodes below").press("q");
+    session.see("newest of 4").press("C").see("copy 2 of 4").press("q");
+    assert_eq!(session.end(), Ok(0));
+}
+
+#[cfg(unix)]
+#[test]
+fn an_archive_on_stdin_is_browsed_with_the_keys_of_the_terminal() {
+    let mut session = Session::start("sh", |command| {
+        command.args(["-c", &format!("tar c -C {SAMPLE} . | \"$0\" -"), env!("CARGO_BIN_EXE_kraftlens")]);
+    });
+    session.see("1 Overview").press("3").see("weird_name-1.2").press(":@50<Enter>").see("(offset 50)").press("q");
     assert_eq!(session.end(), Ok(0));
 }
 
@@ -167,13 +174,13 @@ fn keys_wait_for_what_they_are_about() {
     let folder = tempfile::tempdir().unwrap();
     crate::cli::cut::plant(folder.path());
     let mut session = Session::browse(folder.path());
-    session.press("2G").see("━ topics: 6,000").see("5999xxx");
+    session.press("3G").see("Topics: 6,000").see("5999xxx");
     session.press("q");
     assert_eq!(session.end(), Ok(0));
     let mut session = Session::browse("sample-snapshots/static-configs");
-    session.press("3c/log.roll.h").see("configs of broker 1: 1 of ");
+    session.press("44c/log.roll.h").see("Configs of broker 1: 1 of ");
     // First what is typed is dropped, then the browser left.
-    session.press("<C-c>").see("configs of broker 1: 232");
+    session.press("<C-c>").see_no(": 1 of ");
     session.press("<C-c>");
     assert_eq!(session.end(), Ok(0));
 }
@@ -181,23 +188,26 @@ fn keys_wait_for_what_they_are_about() {
 #[test]
 fn another_path_is_opened_from_the_same_place() {
     let mut session = Session::browse(SAMPLE);
-    session.press("3").see("brokers: 3");
+    session.press("4").see("Brokers: 3");
     session.press(":open nowhere<Enter>").see("nowhere: ");
-    session.press(":open sample-snapshots/static-configs<Enter>").see("brokers: 5");
+    session.press(":open sample-snapshots/static-configs<Enter>").see("Brokers: 5");
     // Commands are over it too, and it is what is read again.
-    session.press(":ls /static-configs<Enter>").see("› ls /static-configs").press("$");
+    session.press(":ls /static-configs<Enter>").see("▾ static-configs").press("$");
     session.see("kraftlens ls sample-snapshots/static-configs /static-configs");
-    session.press("R").see("read again").press("<C-c>");
+    session.press("R").see("read sample-snapshots/static-configs").press("<C-c>");
     assert_eq!(session.end(), Ok(0));
 }
 
-/// With flags or without, the other one is the old side.
+/// The other one is the old side.
 #[test]
 fn a_diff_goes_one_way() {
     let mut session = Session::browse("sample-snapshots/static-configs");
-    session.see("━ overview");
-    session.press(&format!(":diff {SAMPLE}<Enter>")).see("(old) to this one (new)").see("+   broker 4");
-    session.press(&format!(":diff {SAMPLE} --only /image/cluster/brokers/4<Enter>")).see("+ broker 4  registered");
+    session.see("1 Overview");
+    session
+        .press(&format!(":diff {SAMPLE}<Enter>"))
+        .see("(old) to this one (new)")
+        .press("/broker 4<Enter>")
+        .see("+ broker 4");
     session.press("<C-c>");
     assert_eq!(session.end(), Ok(0));
 }
@@ -207,7 +217,7 @@ fn a_diff_goes_one_way() {
 fn the_command_line_has_the_flags_of_the_browser() {
     for flags in [["--as-kafka"].as_slice(), &["--untrusted", "--reveal"]] {
         let mut session = Session::browse_with(SAMPLE, flags);
-        session.see("━ overview").press("$").see(&format!("kraftlens info {SAMPLE} {}", flags[0]));
+        session.see("1 Overview").press("$").see(&format!("kraftlens info {SAMPLE} {}", flags[0]));
         session.press("q");
         assert_eq!(session.end(), Ok(0));
     }

@@ -2,56 +2,39 @@
 
 mod reading;
 
-use super::grid::{self, Head};
-use super::{Object, Step, View};
+use super::grid::{Cells, Column, Grid};
+use super::{Object, Step, Target, View};
 use crate::ids::Offset;
 use crate::log::Log;
 use crate::source::RecordRef;
 use crate::text::escape;
-use crate::tree::Sign;
 use crate::tui::keys::Command;
+use crate::tui::layout::Placement;
 use crate::tui::list::List;
+use crate::tui::matcher::Matcher;
 use crate::tui::pen::Canvas;
-use crate::tui::theme::Role;
-use crate::tui::work::{Task, answer};
+use crate::tui::theme;
+use crate::tui::work::{Task, take_result};
 use crate::tui::world::World;
-use reading::{Piece, RecordFilter, Row, Spot, describe, read};
+use ratatui::text::Span;
+use reading::{Names, Piece, RecordFilter, Row, Spot, describe, read};
 use std::collections::VecDeque;
+use std::sync::{Arc, OnceLock};
 
 /// The most rows that are held.
 const HELD: usize = 4096;
 /// Screens of rows that are read ahead.
 const AHEAD: usize = 3;
 
-/// The columns: name, maximum width, and whether right-aligned.
-const COLUMNS: [(&str, usize, bool); 6] = [
-    ("offset", 16, true),
-    ("time", 19, false),
-    ("epoch", 8, true),
-    ("type", 28, false),
-    ("about", 40, false),
-    ("value", usize::MAX, false),
-];
+/// From this width on the time has its date.
+const WIDE: usize = 130;
 
-/// From this many columns of the screen on there is room for all of them.
-const WIDE: usize = 96;
-
-/// The last of them has what is left.
-const LAST: usize = COLUMNS.len() - 1;
-
-/// A row on the screen.
-#[derive(Debug)]
-struct Line {
-    sign: Option<Sign>,
-    role: Role,
-    cells: Vec<String>,
-}
-
-#[derive(Debug)]
-pub(in crate::tui) struct RecordsView {
-    sieve: RecordFilter,
-    /// The filter as it was typed.
-    filter: String,
+#[derive(Debug, Default)]
+struct RecordsView {
+    filter: RecordFilter,
+    /// The names of deleted topics too, once the log has been searched for them.
+    names: Arc<OnceLock<Names>>,
+    naming: Option<Task<()>>,
     rows: VecDeque<Row>,
     /// Where to continue reading above and below; None at either end.
     above: Option<Spot>,
@@ -60,51 +43,42 @@ pub(in crate::tui) struct RecordsView {
     /// Whether the view has just jumped.
     is_new: bool,
     list: List,
-    lines: Vec<Line>,
+    grid: Grid,
+    lines: Vec<Cells>,
     /// How many batches the log had when it was read last.
     known: usize,
     /// The place to come back to when a filter is left.
     anchor: Option<Spot>,
-    /// The first column after the offset that is shown, once that was selected.
-    first: Option<usize>,
     width: usize,
     /// The moment that the view was last opened at, and the offset of the selected record since.
     here: Option<Offset>,
     offset: Option<Offset>,
 }
 
-impl RecordsView {
-    /// The records around the moment being shown: at the end of the log the last ones.
-    pub(super) fn open(world: &World) -> Box<dyn View> {
-        let mut view = Self {
-            sieve: RecordFilter::default(),
-            filter: String::new(),
-            rows: VecDeque::new(),
-            above: None,
-            below: None,
-            task: None,
-            is_new: false,
-            list: List::under(1),
-            lines: Vec::new(),
-            known: 0,
-            anchor: None,
-            first: None,
-            width: 0,
-            here: None,
-            offset: None,
-        };
-        view.renew(world);
-        Box::new(view)
-    }
+/// The records around the moment being shown: at the end of the log the last ones.
+pub(super) fn open(world: &World) -> Box<dyn View> {
+    let mut view = RecordsView::default();
+    view.reload(world);
+    Box::new(view)
+}
 
+impl RecordsView {
     /// Shows the records around a place, the one after it selected.
     fn go_to(&mut self, spot: Spot, world: &World) {
-        self.sieve.secrets = world.secrets;
+        self.filter.secrets = world.secrets;
         self.known = log(world).batch_count();
         self.task = None;
         self.is_new = true;
         self.rows.clear();
         self.list = List::under(1);
+        self.grid = Grid::new(vec![
+            Column::number("offset"),
+            Column::subject("time"),
+            Column::text("type"),
+            Column::subject("about"),
+            Column::text("value"),
+            Column::number("epoch"),
+        ]);
         (self.above, self.below) = (Some(spot), Some(spot));
     }
 
@@ -118,9 +92,9 @@ impl RecordsView {
             (_, Some(above)) if cursor <= wanted => (above, false),
             _ => return false,
         };
-        let (state, sieve) = (world.state.clone(), self.sieve.clone());
+        let (state, filter, names) = (world.state.clone(), self.filter.clone(), self.names.clone());
         let most = wanted.saturating_mul(2);
-        let work = move |watch: &_| read(&state, from, forward, &sieve, most, watch);
+        let work = move |watch: &_| read(&state, &names, from, forward, &filter, most, watch);
         self.task = Some(world.work.start(work));
         true
     }
@@ -140,7 +114,7 @@ impl RecordsView {
         } else {
             self.above = piece.next;
             piece.rows.into_iter().rev().for_each(|row| self.rows.push_front(row));
-            self.list.settle(self.rows.len(), 0);
+            self.list.fit(self.rows.len(), 0);
             self.list.shift(0isize.saturating_add_unsigned(new));
             let over = self.rows.len().saturating_sub(HELD);
             if over > 0 {
@@ -148,16 +122,16 @@ impl RecordsView {
                 self.below = self.rows.back().map(|row| row.spot.next());
             }
         }
-        self.list.settle(self.rows.len(), 0);
+        self.list.fit(self.rows.len(), 0);
     }
 
-    fn chosen_row(&self) -> Option<Row> {
+    fn selected_row(&self) -> Option<Row> {
         self.rows.get(self.list.cursor()).copied()
     }
 
     /// Where the selected row is, also while there is none.
     fn spot(&self) -> Option<Spot> {
-        let row = self.chosen_row().map(|row| row.spot);
+        let row = self.selected_row().map(|row| row.spot);
         row.or(self.below).or(self.above)
     }
 
@@ -166,38 +140,29 @@ impl RecordsView {
         let log = log(world);
         let shown = self.rows.iter().skip(self.list.top()).take(height);
         let lines = shown.map(|row| {
-            let (sign, cells) = describe(&world.state, *row, world.secrets);
+            let (status, mut texts) = describe(&world.state, self.names.get(), *row, world.secrets);
+            if self.width < WIDE
+                && let Some((_, clock)) = texts[1].split_once(' ')
+            {
+                texts[1] = clock.to_owned();
+            }
             let record = row.at.and_then(|at| log.record(at));
             let offset = record.map(|record| record.offset());
             let in_log = log.batch(row.spot.batch).is_some_and(|b| !b.in_checkpoint());
-            let role = match offset.filter(|_| in_log && !world.here.is_end) {
-                Some(offset) if offset == world.here.offset => Role::Changed,
+            let style = match offset.filter(|_| in_log && !world.here.is_end) {
+                Some(offset) if offset == world.here.offset => theme::CHANGED,
                 // It is not written yet.
-                Some(offset) if offset > world.here.offset => Role::Faint,
-                _ => Role::Text,
+                Some(offset) if offset > world.here.offset => theme::DIM,
+                _ => theme::TEXT,
             };
-            Line { sign, role, cells }
+            let dimmed = [true, true, false, false, false, true];
+            let cell = |(text, is_dim)| Span::styled(text, if is_dim { theme::DIM } else { theme::TEXT }).into();
+            Cells { status, style, cells: texts.into_iter().zip(dimmed).map(cell).collect() }
         });
         self.lines = lines.collect();
-    }
-
-    /// The first column after the offset. On a narrow screen time and epoch are scrolled out.
-    fn first(&self) -> usize {
-        self.first.unwrap_or(if self.width < WIDE { 3 } else { 1 })
-    }
-
-    fn heads(&self) -> Vec<Head> {
-        let (width, first) = (self.width, self.first());
-        let all = COLUMNS.iter().enumerate();
-        let shown = all.filter(|(at, _)| *at == 0 || *at >= first);
-        let head = |(at, &(name, most, right)): (usize, &(&str, usize, bool))| {
-            // None but the last takes so much that nothing is left for it.
-            let most = if at == LAST { most } else { most.min(width / 3) };
-            let cells = self.lines.iter().filter_map(|line| line.cells.get(at));
-            let name = if at == 0 && first > 1 { "offset …" } else { name };
-            Head { right, ..Head::fitting(at, (name, most), cells) }
-        };
-        shown.map(head).collect()
+        // One long name must not push the values out of sight for the rest of the log.
+        self.grid.shrink();
+        self.grid.measure(&self.lines);
     }
 }
 
@@ -219,39 +184,36 @@ impl View for RecordsView {
         &[Command::All]
     }
 
-    fn crumb(&self, _: &World) -> String {
-        "records".to_owned()
+    fn title(&self) -> String {
+        "Records".to_owned()
     }
 
-    fn count(&self, _: &World) -> Option<String> {
-        let mut words = match self.sieve.noops {
-            true => "all".to_owned(),
-            false => "without NoOp records".to_owned(),
-        };
-        if !self.filter.is_empty() {
-            words = format!("with {}, {words}", escape(&self.filter));
-        }
-        Some(words)
+    fn summary(&self, _: &World) -> Option<String> {
+        let scope = if self.filter.noops { "all" } else { "without NoOp records" };
+        Some(match self.filter.matcher.text() {
+            "" => scope.to_owned(),
+            text => format!("with {}, {scope}", escape(text)),
+        })
     }
 
-    fn chosen(&self, _: &World) -> Option<Object> {
-        self.chosen_row()?.at.map(Object::Record)
+    fn height(&self) -> usize {
+        usize::MAX
+    }
+
+    fn placement(&self) -> Placement {
+        Placement::Beside { from: 190, percent: 28 }
+    }
+
+    fn selected(&self, _: &World) -> Option<Object> {
+        self.selected_row()?.at.map(Object::Record)
     }
 
     fn act(&mut self, command: Command, world: &World, height: usize) -> Step {
         match command {
-            Command::Open => return Step::Detail,
-            Command::Back if !self.filter.is_empty() => {
-                // Where nothing was found there is no row to stay at.
-                let found = self.chosen_row().map(|row| row.spot);
-                self.anchor = found.or(self.anchor);
-                self.end_filter(false, world);
-            }
-            Command::Back => return Step::Back,
-            Command::Left => self.first = Some(self.first().saturating_sub(1).max(1)),
-            Command::Right => self.first = Some(self.first().saturating_add(1).min(LAST)),
+            Command::Open => return Step::Go(Target::Details),
+            Command::Left | Command::Right => self.grid.scroll(command == Command::Right),
             Command::All => {
-                self.sieve.noops = !self.sieve.noops;
+                self.filter.noops = !self.filter.noops;
                 if let Some(spot) = self.spot() {
                     self.go_to(spot, world);
                 }
@@ -267,8 +229,9 @@ impl View for RecordsView {
         Step::Stay
     }
 
-    fn settle(&mut self, world: &World, (width, height): (usize, usize)) {
+    fn update(&mut self, world: &World, (width, height): (usize, usize)) {
         self.width = width;
+        take_result(&mut self.naming);
         let batches = log(world).batch_count();
         let at_end = self.below.is_none() && self.list.cursor().saturating_add(1) >= self.rows.len();
         if batches > self.known && self.below.is_none() {
@@ -277,7 +240,7 @@ impl View for RecordsView {
         }
         let has_grown = std::mem::replace(&mut self.known, batches) < batches;
         loop {
-            if let Some(piece) = answer(&mut self.task) {
+            if let Some(piece) = take_result(&mut self.task) {
                 self.take(piece);
             }
             if self.task.is_some() || !self.read_on(world, height) {
@@ -291,53 +254,48 @@ impl View for RecordsView {
         if has_grown && at_end {
             self.list.step(isize::MAX);
         }
-        self.list.settle(self.rows.len(), height);
+        self.list.fit(self.rows.len(), height);
         // The first line has the names of the columns.
         self.read_lines(world, height.saturating_sub(1));
-        let origin = self.chosen_row().and_then(|row| log(world).origin(row.at?));
+        let origin = self.selected_row().and_then(|row| log(world).origin(row.at?));
         self.offset = origin.filter(|o| !o.in_checkpoint).map(|o| o.offset);
     }
 
     fn draw(&self, _: &World, canvas: &mut Canvas<'_>) {
-        let heads = self.heads();
-        let lines = self.lines.iter().map(|line| grid::Line { sign: line.sign, cells: &line.cells, role: line.role });
-        let chosen = self.list.cursor().saturating_sub(self.list.top());
-        grid::draw(&heads, lines, chosen, canvas);
-        if self.rows.is_empty() && self.task.is_none() {
-            grid::none("none", canvas);
-        } else if self.rows.is_empty() && !self.filter.is_empty() {
+        match (self.rows.is_empty(), &self.task) {
+            (false, _) => self.grid.draw(&self.lines, &self.list, canvas),
+            (true, None) => Grid::draw_empty("none", canvas),
             // A log of gigabytes takes minutes.
-            grid::none("searching the log; Esc stops", canvas);
+            (true, Some(_)) => Grid::draw_empty("searching the log …", canvas),
         }
     }
 
-    fn list(&self) -> Option<&List> {
-        Some(&self.list)
+    fn list(&self) -> &List {
+        &self.list
     }
 
-    fn list_mut(&mut self) -> Option<&mut List> {
-        Some(&mut self.list)
+    fn list_mut(&mut self) -> &mut List {
+        &mut self.list
     }
 
     fn busy(&self) -> Option<usize> {
-        self.task.as_ref().map(Task::percent)
+        self.task.as_ref().map(Task::percent).or(self.naming.as_ref().map(|_| 0))
     }
 
-    fn filter(&self) -> Option<&str> {
-        Some(&self.filter)
+    fn filter(&self) -> Option<&Matcher> {
+        Some(&self.filter.matcher)
     }
 
     fn begin_filter(&mut self) {
-        let chosen = self.chosen_row().map(|row| row.spot);
-        self.anchor = chosen.or(self.anchor).or_else(|| self.spot());
+        let selected = self.selected_row().map(|row| row.spot);
+        self.anchor = selected.or(self.anchor).or_else(|| self.spot());
     }
 
     fn set_filter(&mut self, text: &str, world: &World) {
-        if text == self.filter {
+        if text == self.filter.matcher.text() {
             return;
         }
-        text.clone_into(&mut self.filter);
-        self.sieve.text = text.trim().to_lowercase();
+        self.filter.matcher = Matcher::new(text);
         if let Some(spot) = self.anchor.or_else(|| self.spot()) {
             self.go_to(spot, world);
         }
@@ -347,31 +305,31 @@ impl View for RecordsView {
         if !keep {
             self.set_filter("", world);
         }
-        self.anchor = self.anchor.filter(|_| !self.filter.is_empty());
+        self.anchor = self.anchor.filter(|_| !self.filter.matcher.is_empty());
         Step::Stay
     }
 
     fn filter_hint(&self) -> String {
         match &self.task {
             Some(task) => format!("{}%", task.percent()),
-            None => "a type, a name, a value".to_owned(),
+            None => "a type, a name or a value; !text excludes, a|b finds either".to_owned(),
         }
     }
 
-    fn reveal_record(&mut self, at: RecordRef, world: &World) {
+    fn reveal(&mut self, object: &Object, world: &World) -> bool {
+        let Object::Record(at) = *object else { return false };
         let log = log(world);
         let noop = log.batch_of(at).zip(log.record(at));
-        self.sieve.noops |= noop.is_some_and(|(batch, record)| reading::is_noop(&batch, &record));
-        self.filter.clear();
-        self.sieve.text.clear();
-        self.anchor = None;
-        if let Some(spot) = Spot::of(log, at) {
-            self.go_to(spot, world);
-        }
+        self.filter.noops |= noop.is_some_and(|(batch, record)| reading::is_noop(&batch, &record));
+        (self.filter.matcher, self.anchor) = (Matcher::default(), None);
+        Spot::of(log, at).map(|spot| self.go_to(spot, world)).is_some()
     }
 
-    fn renew(&mut self, world: &World) {
+    fn reload(&mut self, world: &World) {
         self.anchor = None;
+        let (state, names) = (world.state.clone(), Arc::new(OnceLock::new()));
+        self.names = names.clone();
+        self.naming = Some(world.work.start(move |watch| names.set(Names::read(state, watch)?).ok().or(Some(()))));
         let log = log(world);
         let here = Some(world.here.offset);
         let has_moved = std::mem::replace(&mut self.here, here) != here;
@@ -394,7 +352,7 @@ impl View for RecordsView {
         if let (Some(first), Some(last)) = (offsets.first(), offsets.last()) {
             words.extend(["--from", first, "--to", last].map(str::to_owned));
         }
-        if self.sieve.noops {
+        if self.filter.noops {
             words.push("--noops".to_owned());
         }
         words

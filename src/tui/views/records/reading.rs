@@ -3,13 +3,15 @@
 use crate::image::State;
 use crate::log::{Batch, Log, Record};
 use crate::model::TopicNames;
-use crate::record::Frame;
+use crate::record::{Frame, MetadataRecord};
 use crate::record_text::{Content, Line, Plain, Step, kind, look};
 use crate::source::RecordRef;
 use crate::text::{Clock, escape};
 use crate::tree::Secrets;
-use crate::tree::Sign;
+use crate::tui::matcher::Matcher;
+use crate::tui::theme::Status;
 use crate::tui::work::Watch;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 /// What is found within this time is shown while the search continues.
@@ -17,6 +19,46 @@ const SLICE: Duration = Duration::from_millis(100);
 
 /// The apiKey of NoOpRecord.
 const NOOP: i16 = 20;
+/// The apiKey of TopicRecord.
+const TOPIC: i16 = 2;
+
+self_cell::self_cell!(
+    /// The names of all topics that a log mentions, including deleted ones.
+    pub(super) struct Names {
+        owner: Arc<State>,
+        #[covariant]
+        dependent: TopicNames,
+    }
+);
+
+impl Names {
+    /// Searches the log for TopicRecords. None if canceled.
+    pub(super) fn read(state: Arc<State>, watch: &Watch) -> Option<Self> {
+        let names = Self::try_new(state, |state| {
+            let (image, mut names) = (state.image(), TopicNames::of(state.image()));
+            for batch in image.log().batches().filter(|batch| !batch.header().is_control()) {
+                watch.go_on(0).then_some(()).ok_or(())?;
+                for record in batch.records().flatten().filter(|record| api_key(record) == Some(TOPIC)) {
+                    if let Some(topic @ MetadataRecord::Topic(_)) = image.records().read(record.reference()) {
+                        names.learn_new(&topic);
+                    }
+                }
+            }
+            Ok::<_, ()>(names)
+        });
+        names.ok()
+    }
+}
+
+impl std::fmt::Debug for Names {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Names").finish_non_exhaustive()
+    }
+}
+
+fn api_key(record: &Record<'_>) -> Option<i16> {
+    Frame::parse(record.value()?).ok().map(|frame| frame.api_key)
+}
 
 /// A place between two records of a log: before the `nth` one of a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -57,8 +99,7 @@ pub(super) struct Row {
 pub(super) struct RecordFilter {
     /// Whether NoOp records are among them.
     pub(super) noops: bool,
-    /// What their cells must have, in lowercase.
-    pub(super) text: String,
+    pub(super) matcher: Matcher,
     pub(super) secrets: Secrets,
 }
 
@@ -74,15 +115,21 @@ pub(super) struct Piece {
 
 /// Reads until there are enough rows or the time slice ends. None if canceled.
 pub(super) fn read(
-    state: &State,
+    state: &Arc<State>,
+    names: &OnceLock<Names>,
     from: Spot,
     forward: bool,
-    sieve: &RecordFilter,
+    filter: &RecordFilter,
     most: usize,
     watch: &Watch,
 ) -> Option<Piece> {
     let log = state.image().log();
-    let names = TopicNames::of(state.image());
+    // A filter must not miss the records of a deleted topic.
+    if !filter.matcher.is_empty() && names.get().is_none() {
+        let _ = names.set(Names::read(state.clone(), watch)?);
+    }
+    let current = TopicNames::of(state.image());
+    let names = names.get().map_or(&current, Names::borrow_dependent);
     let began = Instant::now();
     watch.expect(log.batch_count());
     watch.go_on(match forward {
@@ -114,10 +161,10 @@ pub(super) fn read(
             let spot = Spot { batch: index, nth };
             match record {
                 Ok(record) => {
-                    sieve.takes(log, &names, &batch, &record).then(|| Row { spot, at: Some(record.reference()) })
+                    filter.takes(log, names, &batch, &record).then(|| Row { spot, at: Some(record.reference()) })
                 }
                 // It has no words that could be looked for.
-                Err(_) => sieve.text.is_empty().then_some(Row { spot, at: None }),
+                Err(_) => filter.matcher.is_empty().then_some(Row { spot, at: None }),
             }
         });
         next = if forward {
@@ -150,24 +197,20 @@ impl RecordFilter {
         if !self.noops && batch.is_trusted() && is_noop(batch, record) {
             return false;
         }
-        if self.text.is_empty() {
+        if self.matcher.is_empty() {
             return true;
         }
         let cells = look(log, record.reference(), names, |step| cells(step, self.secrets));
-        cells.is_some_and(|cells| {
-            let has = |cell: &String| cell.to_lowercase().contains(&self.text);
-            cells.iter().any(has)
-        })
+        cells.is_some_and(|cells| self.matcher.keeps(cells))
     }
 }
 
 /// Whether it is a NoOp record.
 pub(super) fn is_noop(batch: &Batch<'_>, record: &Record<'_>) -> bool {
-    let value = record.value().unwrap_or_default();
-    !batch.header().is_control() && Frame::parse(value).is_ok_and(|frame| frame.api_key == NOOP)
+    !batch.header().is_control() && api_key(record) == Some(NOOP)
 }
 
-/// The texts of a record, escaped: offset, time, epoch, type, what it is about, what it says.
+/// The texts of a record, escaped: offset, time, type, subject, value and epoch.
 pub(super) fn cells(step: &Step<'_, '_>, secrets: Secrets) -> [String; 6] {
     let in_checkpoint = step.batch.in_checkpoint();
     let offset = match (in_checkpoint, step.offset.0) {
@@ -190,22 +233,23 @@ pub(super) fn cells(step: &Step<'_, '_>, secrets: Secrets) -> [String; 6] {
     let line = Line { step, reveal: secrets == Secrets::Revealed, paint: Plain, only_value: true };
     let epoch = step.batch.header().epoch.to_string();
     let says = line.to_string().trim_start().to_owned();
-    [offset, time, epoch, words, about, says]
+    [offset, time, words, about, says, epoch]
 }
 
-/// The texts and the sign of a row.
-pub(super) fn describe(state: &State, row: Row, secrets: Secrets) -> (Option<Sign>, Vec<String>) {
+/// The status and texts of a row.
+pub(super) fn describe(state: &State, names: Option<&Names>, row: Row, secrets: Secrets) -> (Status, [String; 6]) {
     let log = state.image().log();
-    let names = TopicNames::of(state.image());
+    let current = TopicNames::of(state.image());
     let listed = row.at.and_then(|at| {
-        look(log, at, &names, |step| {
+        look(log, at, names.map_or(&current, Names::borrow_dependent), |step| {
             let is_read = !matches!(step.content, Content::Data(Err(_)) | Content::Control(Err(_)));
-            let sign = match step.batch.is_trusted() && is_read {
-                false => Some(Sign::Error),
-                // Kafka would cut it off.
-                true => (!step.batch.counts()).then_some(Sign::Warning),
+            let status = match (step.batch.is_trusted() && is_read, step.batch.counts()) {
+                (false, _) => Status::Error,
+                // Kafka would truncate it.
+                (true, false) => Status::Warning,
+                (true, true) => Status::Plain,
             };
-            (sign, cells(step, secrets).to_vec())
+            (status, cells(step, secrets))
         })
     });
     listed.unwrap_or_else(|| {
@@ -214,7 +258,6 @@ pub(super) fn describe(state: &State, row: Row, secrets: Secrets) -> (Option<Sig
         let why = fault.map_or_else(String::new, |fault| fault.to_string());
         let offset = batch.map_or_else(String::new, |b| b.header().base_offset.to_string());
         let epoch = batch.map_or_else(String::new, |b| b.header().epoch.to_string());
-        let cells = [&offset, "-", &epoch, "unreadable", "-", &escape(&why)];
-        (Some(Sign::Error), cells.map(str::to_owned).to_vec())
+        (Status::Error, [&offset, "-", "unreadable", "-", &escape(&why), &epoch].map(str::to_owned))
     })
 }

@@ -2,12 +2,13 @@
 
 use crate::model::Kind;
 use crate::table::Filter;
-use crate::text::{Pattern, escape};
+use crate::text::escape;
+use crate::tui::matcher::{Matcher, Syntax};
 
 /// A filter that is being typed or stays.
 #[derive(Debug, Default)]
 pub(super) struct Typed {
-    text: String,
+    pub(super) matcher: Matcher,
     meaning: Meaning,
 }
 
@@ -26,17 +27,13 @@ enum Meaning {
 impl Typed {
     /// Parses the input. Returns whether the rows need updating.
     pub(super) fn set(&mut self, text: &str, kind: Kind) -> bool {
-        if text == self.text {
+        if text == self.matcher.text() {
             return false;
         }
         let was_off = !self.is_on();
-        text.clone_into(&mut self.text);
+        self.matcher = Matcher::new(text);
         self.meaning = read(text.trim(), kind);
         !was_off || self.is_on()
-    }
-
-    pub(super) fn text(&self) -> &str {
-        &self.text
     }
 
     /// Whether it leaves out rows.
@@ -58,18 +55,28 @@ impl Typed {
     }
 
     /// `with ord`, `where leader = 3`; escaped.
-    pub(super) fn words(&self) -> String {
+    pub(super) fn describe(&self) -> String {
         match &self.meaning {
             Meaning::Text(text) => format!("with {}", escape(text)),
-            _ => format!("where {}", escape(self.text.trim())),
+            _ => format!("where {}", escape(self.matcher.text().trim())),
         }
     }
 
     pub(super) fn filter(&self, kind: Kind) -> Option<Filter> {
         match &self.meaning {
-            Meaning::Text(text) if of_broker(text, kind).is_some() => Filter::parse(&self.as_test(kind)?, kind).ok(),
-            Meaning::Text(text) => Some(Filter::containing(text, kind)),
-            Meaning::Test => Filter::parse(&self.text, kind).ok(),
+            Meaning::Text(text) => {
+                let matcher = Matcher::new(text);
+                let filter = match &matcher.syntax {
+                    Syntax::Empty => return None,
+                    _ if of_broker(matcher.pattern(), kind).is_some() => {
+                        return Filter::parse(&self.as_test(kind)?, kind).ok();
+                    }
+                    Syntax::Regex(regex) => Filter::matching(regex, kind),
+                    Syntax::Literal(_) | Syntax::Glob(_) => Filter::containing(matcher.pattern(), kind),
+                };
+                Some(if matcher.negated { !filter } else { filter })
+            }
+            Meaning::Test => Filter::parse(self.matcher.text(), kind).ok(),
             Meaning::Nothing | Meaning::Wrong(_) => None,
         }
     }
@@ -81,22 +88,22 @@ impl Typed {
             Kind::Partition => "topic",
             _ => "",
         };
-        match &self.meaning {
-            Meaning::Test => Some(self.text.trim().to_owned()),
-            Meaning::Text(text) if !column.is_empty() && Pattern::new(text).is_some() => {
-                Some(format!("{column} ~ {}", quoted(text)))
+        let matcher = match &self.meaning {
+            Meaning::Test => return Some(self.matcher.text().trim().to_owned()),
+            Meaning::Text(text) if !column.is_empty() => Matcher::new(text),
+            _ => return None,
+        };
+        let text = matcher.pattern();
+        let any_case = if text.contains(char::is_uppercase) { "" } else { "(?i)" };
+        let named = match &matcher.syntax {
+            Syntax::Empty => return None,
+            Syntax::Glob(_) => format!("{column} ~ {}", quoted(text)),
+            Syntax::Literal(regex) | Syntax::Regex(regex) => {
+                format!("{column} =~ {}", quoted(&format!("{any_case}{regex}")))
             }
-            Meaning::Text(text) if !column.is_empty() => {
-                let any_case = if text.contains(char::is_uppercase) { "" } else { "(?i)" };
-                let pattern = format!("{any_case}{}", regex::escape(text));
-                let named = format!("{column} =~ {}", quoted(&pattern));
-                Some(match of_broker(text, kind) {
-                    Some(on_broker) => format!("{on_broker} or {named}"),
-                    None => named,
-                })
-            }
-            _ => None,
-        }
+        };
+        let test = of_broker(text, kind).map_or(named.clone(), |on_broker| format!("{on_broker} or {named}"));
+        Some(if matcher.negated { format!("not ({test})") } else { test })
     }
 }
 
@@ -110,7 +117,7 @@ fn of_broker(text: &str, kind: Kind) -> Option<String> {
 pub(super) fn hint(kind: Kind) -> &'static str {
     match kind {
         Kind::Partition => "orders, orders-3, a broker's id, offline, or a condition: leader = 3",
-        Kind::Topic => "part of a name, or a condition: partitions > 10",
+        Kind::Topic => "part of a name, !name, a|b, or a condition: partitions > 10",
         Kind::Broker => "text in any column, or a condition: fenced",
         _ => "text in any column, or a condition: some column = 3",
     }
@@ -133,7 +140,7 @@ fn read(text: &str, kind: Kind) -> Meaning {
     let rest = text.get(first.len()..).unwrap_or_default();
     let column = kind.field(first).is_ok();
     let keyword = ["not", "len"].contains(&first) && !rest.is_empty();
-    if column || keyword || text.starts_with('(') {
+    if column || keyword || text.starts_with('(') && text.contains(' ') {
         let mut why = wrong.message;
         if let Some(hint) = wrong.hint {
             why = format!("{why}: {hint}");

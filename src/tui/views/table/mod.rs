@@ -1,46 +1,37 @@
 //! One view for all kinds of rows: the columns of `kraftlens list`, filtered while one types, sorted by any
 //! column. Rows are handles; only those on the screen have texts.
 
-mod columns;
 mod filter;
 mod rows;
 
-use super::grid;
-use super::{Object, Step, View};
+use super::grid::{Cells, Column, Grid};
+use super::{Object, Step, Target, View};
 use crate::ids::Uuid;
-use crate::model::{Field, Form, Id, Kind, Line as Text};
+use crate::image::Image;
+use crate::model::{Field, Form, Id, Kind, Line as Text, Type, Value};
 use crate::table::Row;
 use crate::text::{Thousands, escape};
-use crate::tree::Sign;
 use crate::tree::{Node, quote};
 use crate::tui::keys::Command;
 use crate::tui::list::List;
+use crate::tui::matcher::Matcher;
 use crate::tui::pen::Canvas;
-use crate::tui::theme::Role;
-use crate::tui::work::{Task, answer};
+use crate::tui::theme::{self, Status};
+use crate::tui::work::{Task, take_result};
 use crate::tui::world::World;
-use columns::{Columns, sorted_by};
 use filter::Typed;
+use ratatui::text::{Line, Span};
 use rows::Found;
 
 /// The part of a table that was drilled into.
 #[derive(Clone, Debug)]
 pub(in crate::tui) struct Scope {
     /// Escaped.
-    crumb: String,
+    title: String,
     /// The rows, as `--where` takes them.
     test: String,
     /// The topic whose partitions they are: they are contiguous and need no search.
     topic: Option<Uuid>,
-}
-
-/// A row on the screen.
-#[derive(Debug)]
-struct Line {
-    sign: Option<Sign>,
-    /// Whether the last step changed it.
-    changed: bool,
-    cells: Vec<String>,
 }
 
 /// The selection to restore in another state. It is kept by path, which survives recreating a topic.
@@ -53,12 +44,19 @@ struct Kept {
 
 #[derive(Debug)]
 pub(in crate::tui) struct TableView {
-    /// The tables of the view, of which this is one.
-    kinds: &'static [Kind],
     kind: Kind,
     scope: Option<Scope>,
     typed: Typed,
-    columns: Columns,
+    /// The field of each column.
+    fields: Vec<&'static Field>,
+    /// Whether those are all fields, or the usual ones.
+    all_fields: bool,
+    /// The field that rows are sorted by, and whether the greatest come first.
+    sorted: Option<(&'static Field, bool)>,
+    grid: Grid,
+    width: usize,
+    /// How many rows there were last, without the filter.
+    total: usize,
     found: Option<Found>,
     task: Option<Task<Found>>,
     list: List,
@@ -68,40 +66,39 @@ pub(in crate::tui) struct TableView {
     kept: Option<Kept>,
     /// Whether the first row is to be selected, whichever that will be.
     at_top: bool,
-    lines: Vec<Line>,
+    lines: Vec<Cells>,
 }
 
 impl TableView {
-    /// The first of several tables.
-    pub(in crate::tui) fn open(kinds: &'static [Kind], world: &World) -> Box<dyn View> {
-        let kind = kinds.first().copied().unwrap_or(Kind::File);
-        Box::new(Self::new(kinds, kind, None, world))
+    pub(in crate::tui) fn open(kind: Kind, world: &World) -> Box<dyn View> {
+        Box::new(Self::new(kind, None, world))
     }
 
-    /// The rows of a kind that pass a test, under a name of their own.
-    pub(in crate::tui) fn of(kinds: &'static [Kind], crumb: &str, test: &str, world: &World) -> Box<dyn View> {
-        let scope = Scope { crumb: crumb.to_owned(), test: test.to_owned(), topic: None };
-        let kind = kinds.first().copied().unwrap_or(Kind::File);
-        Box::new(Self::new(kinds, kind, Some(scope), world))
+    /// The rows that meet a condition, under a title of their own.
+    pub(in crate::tui) fn open_where(kind: Kind, title: &str, condition: &str, world: &World) -> Box<dyn View> {
+        let scope = Scope { title: escape(title).into_owned(), test: condition.to_owned(), topic: None };
+        Box::new(Self::new(kind, Some(scope), world))
     }
 
     /// The partitions of a topic.
-    pub(in crate::tui) fn of_topic(id: Uuid, world: &World) -> Box<dyn View> {
-        let topic = world.state.image().topics().by_id(id);
-        let name = topic.map_or("", |topic| topic.name());
+    pub(in crate::tui) fn open_topic(id: Uuid, world: &World) -> Box<dyn View> {
+        let name = world.state.image().topics().by_id(id).map_or("", |topic| topic.name());
         let scope =
-            Scope { crumb: escape(&quote(name)).into_owned(), test: format!("topicId = {id}"), topic: Some(id) };
-        let kinds = &[Kind::Partition];
-        Box::new(Self::new(kinds, Kind::Partition, Some(scope), world))
+            Scope { title: escape(&quote(name)).into_owned(), test: format!("topicId = {id}"), topic: Some(id) };
+        Box::new(Self::new(Kind::Partition, Some(scope), world))
     }
 
-    fn new(kinds: &'static [Kind], kind: Kind, scope: Option<Scope>, world: &World) -> Self {
+    fn new(kind: Kind, scope: Option<Scope>, world: &World) -> Self {
         let mut view = Self {
-            kinds,
             kind,
-            columns: Columns::usual(kind, is_one_topic(scope.as_ref())),
             scope,
             typed: Typed::default(),
+            fields: Vec::new(),
+            all_fields: false,
+            sorted: None,
+            grid: Grid::default(),
+            width: 0,
+            total: 0,
             found: None,
             task: None,
             list: List::under(1),
@@ -110,158 +107,217 @@ impl TableView {
             at_top: false,
             lines: Vec::new(),
         };
+        view.set_columns();
         view.search(world);
         view
     }
 
-    /// What the selected row contains.
-    fn enter(&self, world: &World) -> Step {
-        match self.node(self.list.cursor(), world) {
-            Some(Node::Topic(_, id)) => Step::Into(Self::of_topic(id, world)),
-            Some(Node::Object(Id::Broker(id))) => {
-                let (crumb, test) = (format!("on broker {id}"), format!("{id} in replicas"));
-                Step::Into(Self::of(&[Kind::Partition], &crumb, &test, world))
+    fn set_columns(&mut self) {
+        let is_one_topic = self.scope.as_ref().is_some_and(|scope| scope.topic.is_some());
+        // Ids of 16 bytes and epochs take much room and say little: the details have them.
+        let is_usual = |field: &Field| {
+            field.usual && field.kind != Type::Id && !field.volatile && !(is_one_topic && field.name == "topic")
+        };
+        self.fields = self.kind.fields().filter(|field| self.all_fields || is_usual(field)).collect();
+        let column = |(index, field): (usize, &&Field)| match field.name {
+            _ if field.kind.is_amount() => Column::number(&column_title(field)),
+            name if index == 0 || ["name", "resource", "resourceName", "user"].contains(&name) => {
+                Column::subject(&column_title(field))
             }
-            Some(_) => Step::Detail,
-            None => Step::Stay,
-        }
+            _ => Column::text(&column_title(field)),
+        };
+        self.grid = Grid::new(self.fields.iter().enumerate().map(column).collect());
     }
 
-    /// The texts of the rows on the screen.
+    /// What the selected row contains.
+    fn enter(&self, world: &World) -> Step {
+        Step::Go(match self.node(self.list.cursor(), world) {
+            Some(node @ Node::Topic(..)) => Target::Node(node),
+            Some(Node::Object(Id::Broker(id))) => Target::Table {
+                kind: Kind::Partition,
+                title: format!("On broker {id}"),
+                condition: format!("{id} in replicas"),
+            },
+            Some(_) => Target::Details,
+            None => return Step::Stay,
+        })
+    }
+
+    /// The cells of the rows on the screen.
     fn read_lines(&mut self, world: &World, height: usize) {
-        let top = self.list.top();
-        let end = top.saturating_add(height).min(self.len());
-        let rows: Vec<Row> = (top..end).filter_map(|at| self.row(at)).collect();
-        let Some(found) = &self.found else {
-            return;
-        };
-        let columns: Vec<_> = self.columns.iter().collect();
-        let tree = world.tree();
+        let rows: Vec<Row> = (self.list.top()..self.len()).take(height).filter_map(|at| self.row(at)).collect();
+        let Some(found) = &self.found else { return };
+        let (tree, image) = (world.tree(), world.state.image());
         self.lines = found.sheet.with_dependent(|_, table| {
             let mut cursor = table.cursor();
             let line = |row| {
                 let object = cursor.at(row)?;
                 let node = tree.node(object.id().clone());
                 let cell = |field: &&Field| {
-                    let mut cell = String::new();
-                    field.write(object, Some(table.derived()), &mut Text::new(&mut cell, Form::Cell, table.reveals()));
-                    cell
+                    if ["replicas", "isr"].contains(&field.name)
+                        && !world.is_stopped()
+                        && let Value::List(ids) = table.value(field, object)
+                        && !ids.is_empty()
+                    {
+                        return broker_list(&ids, image);
+                    }
+                    let mut text = String::new();
+                    field.write(object, Some(table.derived()), &mut Text::new(&mut text, Form::Cell, table.reveals()));
+                    // The directory is the same for most files, and the name is what tells them apart.
+                    if field.name == "path"
+                        && let Some((_, name)) = text.rsplit_once('/')
+                    {
+                        text = name.to_owned();
+                    }
+                    Line::from(if text == "-" { Span::styled(text, theme::DIM) } else { Span::raw(text) })
                 };
-                Some(Line {
-                    changed: world.changed.contains(&node),
-                    sign: world.sign(&tree.note(&node)),
-                    cells: columns.iter().map(cell).collect(),
-                })
+                let status = match &node {
+                    Node::Object(Id::Broker(id)) => image
+                        .cluster()
+                        .brokers()
+                        .get(id)
+                        .map_or(Status::Plain, |broker| super::overview::broker_state(broker, world).0),
+                    _ => world.status(&tree.note(&node)),
+                };
+                let style = if world.changed.contains(&node) { theme::CHANGED } else { theme::TEXT };
+                Some(Cells { status, style, cells: self.fields.iter().map(cell).collect() })
             };
             rows.into_iter().filter_map(line).collect()
         });
-        let cells = self.lines.iter().map(|line| line.cells.as_slice());
-        self.columns.grow(cells);
+        self.grid.measure(&self.lines);
     }
 }
 
-fn is_one_topic(scope: Option<&Scope>) -> bool {
-    scope.is_some_and(|scope| scope.topic.is_some())
+/// `1,2,3`, with the brokers that are down struck out.
+fn broker_list(ids: &[Value], image: &Image) -> Line<'static> {
+    let is_up = |id: &Value| {
+        let broker = id.number().and_then(|id| image.cluster().brokers().get(&id.try_into().ok()?));
+        broker.is_some_and(|broker| !broker.fenced)
+    };
+    let spans = ids
+        .iter()
+        .flat_map(|id| [Span::raw(","), Span::styled(id.inline(), if is_up(id) { theme::TEXT } else { theme::DOWN })]);
+    spans.skip(1).collect()
+}
+
+/// The name of a field as people write it: `replicationFactor` is `RF`, `underMinIsr` is `under min ISR`.
+fn column_title(field: &Field) -> String {
+    let title = match field.name {
+        "replicationFactor" => "RF",
+        "permissionType" => "access",
+        "resourceType" => "type",
+        "resourceName" => "name",
+        "patternType" => "pattern",
+        "underReplicated" => "out of sync",
+        "replicaCount" => "replicas",
+        name => name,
+    };
+    let spaced =
+        title.chars().flat_map(|c| [(c.is_ascii_uppercase() && title != "RF").then_some(' '), Some(c)]).flatten();
+    let words = spaced.collect::<String>();
+    let word = |word: &str| {
+        if ["isr", "elr", "rf"].contains(&&*word.to_lowercase()) { word.to_uppercase() } else { word.to_lowercase() }
+    };
+    words.split(' ').map(word).collect::<Vec<_>>().join(" ")
 }
 
 impl View for TableView {
     fn offers(&self) -> &'static [Command] {
         match self.kind {
-            Kind::Topic | Kind::Broker => &[Command::Configs, Command::Sort, Command::All],
+            Kind::Topic | Kind::Broker => &[Command::Details, Command::Configs, Command::Sort, Command::All],
             _ => &[Command::Sort, Command::All],
         }
     }
 
-    fn crumb(&self, _: &World) -> String {
-        match &self.scope {
-            Some(scope) => scope.crumb.clone(),
-            None => self.kind.plural().to_owned(),
+    fn title(&self) -> String {
+        match (&self.scope, self.kind) {
+            (Some(scope), _) => scope.title.clone(),
+            (None, Kind::Acl) => "ACLs".to_owned(),
+            (None, Kind::Scram) => "SCRAM credentials".to_owned(),
+            (None, Kind::Token) => "Delegation tokens".to_owned(),
+            (None, Kind::Config) => "Dynamic configs".to_owned(),
+            (None, kind) => {
+                let (first, rest) = kind.plural().split_at(1);
+                first.to_uppercase() + &rest.replace('-', " ")
+            }
         }
     }
 
-    fn count(&self, _: &World) -> Option<String> {
-        let found = self.found.as_ref()?;
-        let count = |n: usize| Thousands(n as u64).to_string();
-        let mut words = count(self.len());
-        if self.typed.is_on() {
-            words = format!("{words} of {} {}", count(found.all), self.typed.words());
-        } else if self.scope.is_some() {
-            words = format!("{words} {}", self.kind.plural());
-        }
-        let others: Vec<&str> =
-            self.kinds.iter().filter(|kind| **kind != self.kind).map(|kind| kind.plural()).collect();
-        match others.is_empty() {
-            true => Some(words),
-            false => Some(format!("{words} ─ again for {}", others.join(", "))),
-        }
+    fn summary(&self, _: &World) -> Option<String> {
+        let (shown, all) = (Thousands(self.len() as u64), Thousands(self.found.as_ref()?.all as u64));
+        Some(match &self.scope {
+            _ if self.typed.is_on() => format!("{shown} of {all} {}", self.typed.describe()),
+            Some(_) => crate::text::counted(shown, self.kind.name(), self.kind.plural()),
+            None => shown.to_string(),
+        })
     }
 
-    fn chosen(&self, world: &World) -> Option<Object> {
+    fn height(&self) -> usize {
+        self.total + usize::from(self.total > 0)
+    }
+
+    fn selected(&self, world: &World) -> Option<Object> {
         self.node(self.list.cursor(), world).map(Object::Node)
     }
 
     fn act(&mut self, command: Command, world: &World, height: usize) -> Step {
         match command {
             Command::Open => return self.enter(world),
-            Command::Back if self.typed.is_on() => self.set_filter("", world),
-            Command::Back => return Step::Back,
-            Command::Left => self.columns.scroll(-1),
-            Command::Right => self.columns.scroll(1),
-            Command::All => self.columns.toggle_all(self.kind, is_one_topic(self.scope.as_ref())),
-            _ => {
-                self.list.go(command, height);
+            Command::Left | Command::Right => self.grid.scroll(command == Command::Right),
+            Command::All => {
+                self.all_fields = !self.all_fields;
+                self.set_columns();
             }
+            _ => drop(self.list.go(command, height)),
         }
         Step::Stay
     }
 
-    fn settle(&mut self, world: &World, (width, height): (usize, usize)) {
-        self.columns.width = width;
-        if let Some(found) = answer(&mut self.task) {
+    fn update(&mut self, world: &World, (width, height): (usize, usize)) {
+        self.width = width;
+        if let Some(found) = take_result(&mut self.task) {
             self.take(found, world);
         }
-        self.list.settle(self.len(), height);
-        // The first line has the names of the columns.
-        self.read_lines(world, height.saturating_sub(1));
+        self.total = self.found.as_ref().map_or(self.total, |found| found.all);
+        self.grid.sorted = self
+            .sorted
+            .and_then(|(by, descending)| Some((self.fields.iter().position(|field| *field == by)?, descending)));
+        self.list.fit(self.len(), height);
+        self.read_lines(world, self.list.page(height));
     }
 
     fn draw(&self, _: &World, canvas: &mut Canvas<'_>) {
-        let lines = self.lines.iter().map(|line| grid::Line {
-            sign: line.sign,
-            cells: &line.cells,
-            role: if line.changed { Role::Changed } else { Role::Text },
-        });
-        let chosen = self.list.cursor().saturating_sub(self.list.top());
-        grid::draw(&self.columns.heads(), lines, chosen, canvas);
-        if self.lines.is_empty() && self.found.is_some() {
-            grid::none("none", canvas);
+        match (self.lines.is_empty(), &self.found) {
+            (false, _) => self.grid.draw(&self.lines, &self.list, canvas),
+            (true, Some(_)) => Grid::draw_empty("none", canvas),
+            (true, None) => Grid::draw_empty("reading …", canvas),
         }
     }
 
-    fn list(&self) -> Option<&List> {
-        Some(&self.list)
+    fn list(&self) -> &List {
+        &self.list
     }
 
-    fn list_mut(&mut self) -> Option<&mut List> {
-        Some(&mut self.list)
+    fn list_mut(&mut self) -> &mut List {
+        &mut self.list
     }
 
-    fn columns(&self) -> Vec<String> {
-        self.columns.titles()
+    fn columns(&self) -> (Vec<String>, usize) {
+        (
+            self.grid.columns.iter().map(|column| column.title.clone()).collect(),
+            self.grid.sorted.map_or(0, |(index, _)| index),
+        )
     }
 
     /// Stays at the top unless the user has moved the cursor.
-    fn sort(&mut self, place: usize, world: &World) {
-        self.columns.sort(place);
+    fn sort(&mut self, column: usize, world: &World) {
+        let Some(&field) = self.fields.get(column) else { return };
+        // Counts have a plural unit, such as bytes, and start with the greatest; ids do not.
+        let is_count = field.kind.is_amount() && field.unit.ends_with('s');
+        let current = self.sorted.filter(|(by, _)| *by == field);
+        self.sorted = Some((field, current.map_or(is_count, |(_, descending)| !descending)));
         self.at_top = self.list.cursor() == 0;
         self.search(world);
-    }
-
-    fn next_table(&mut self, world: &World) {
-        let mut kinds = self.kinds.iter().cycle().skip_while(|kind| **kind != self.kind);
-        if let Some(kind) = kinds.nth(1).filter(|_| self.kinds.len() > 1) {
-            *self = Self::new(self.kinds, *kind, None, world);
-        }
     }
 
     fn has_rows(&self) -> bool {
@@ -270,12 +326,12 @@ impl View for TableView {
 
     fn click(&mut self, (column, line): (usize, usize), double: bool, world: &World) -> Step {
         if line == 0 {
-            if let Some(place) = grid::at(&self.columns.heads(), column) {
+            if let Some(place) = self.grid.column_at(column, self.width) {
                 self.sort(place, world);
             }
             return Step::Stay;
         }
-        let inside = self.list.choose_line(line);
+        let inside = self.list.select_line(line);
         if inside && double { self.enter(world) } else { Step::Stay }
     }
 
@@ -283,8 +339,8 @@ impl View for TableView {
         self.task.as_ref().map(Task::percent)
     }
 
-    fn filter(&self) -> Option<&str> {
-        Some(self.typed.text())
+    fn filter(&self) -> Option<&Matcher> {
+        Some(&self.typed.matcher)
     }
 
     fn begin_filter(&mut self) {
@@ -323,16 +379,17 @@ impl View for TableView {
         }
     }
 
-    fn reveal(&mut self, node: &Node, world: &World) -> bool {
+    fn reveal(&mut self, object: &Object, world: &World) -> bool {
+        let Object::Node(node) = object else { return false };
         if self.found.is_none() {
             // It is selected when the rows are there.
             self.kept = Some(Kept { path: world.tree().path(node), place: 0 });
             return true;
         }
-        self.choose_node(node)
+        self.select_node(node)
     }
 
-    fn renew(&mut self, world: &World) {
+    fn reload(&mut self, world: &World) {
         // Handles of rows mean nothing in another state.
         self.kept = self.to_keep(world);
         self.found = None;
@@ -347,8 +404,8 @@ impl View for TableView {
         for test in tests.chain(self.typed.as_test(self.kind)) {
             words.extend(["--where".to_owned(), test]);
         }
-        if let Some((column, descending)) = self.columns.sorted() {
-            words.extend(["--sort".to_owned(), sorted_by(column, descending)]);
+        if let Some((column, descending)) = self.sorted {
+            words.extend(["--sort".to_owned(), format!("{}{}", if descending { "-" } else { "" }, column.name)]);
         }
         words
     }

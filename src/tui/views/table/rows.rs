@@ -67,21 +67,21 @@ impl TableView {
         self.task = None;
         let (kind, scope) = (self.kind, self.scope.clone());
         let filter = self.typed.filter(kind);
-        let sorted = self.columns.sorted();
+        let sorted = self.sorted;
         let test = scope.as_ref().is_some_and(|scope| scope.topic.is_none());
         if filter.is_none()
             && sorted.is_none()
             && !test
-            && let Some(sheet) = world.sheet(kind)
+            && let Some(sheet) = world.cached_sheet(kind)
         {
             let places = places(&sheet, scope.as_ref());
             let found = Found { sheet, all: places.len(), rows: Rows::Places(places) };
             self.take(found, world);
             return;
         }
-        let make = world.sheet_maker(kind);
+        let shared = world.clone();
         self.task = Some(world.work.start(move |watch| {
-            let sheet = make();
+            let sheet = shared.sheet(kind);
             let places = places(&sheet, scope.as_ref());
             let go_on = |done| watch.go_on(done);
             let rows = sheet.with_dependent(|_, table| {
@@ -119,12 +119,12 @@ impl TableView {
     }
 
     /// Selects the row of a node. Returns whether there is one.
-    pub(super) fn choose_node(&mut self, node: &Node) -> bool {
+    pub(super) fn select_node(&mut self, node: &Node) -> bool {
         let place = self.found.as_ref().and_then(|found| {
             let id = node.object()?;
             found.rows.place(found.sheet.with_dependent(|_, table| table.row_of(&id))?)
         });
-        self.list.choose(place.unwrap_or(self.list.cursor()));
+        self.list.select(place.unwrap_or(self.list.cursor()));
         place.is_some()
     }
 
@@ -133,23 +133,23 @@ impl TableView {
         let before = self.anchor.or_else(|| self.row(self.list.cursor()));
         let place = before.and_then(|row| found.rows.place(row));
         self.found = Some(found);
-        self.list.settle(self.len(), 0);
+        self.list.fit(self.len(), 0);
         if std::mem::take(&mut self.at_top) && self.kept.is_none() {
-            self.list.choose(0);
+            self.list.select(0);
             return;
         }
         let Some(kept) = &mut self.kept else {
-            self.list.choose(place.unwrap_or(0));
+            self.list.select(place.unwrap_or(0));
             return;
         };
         let node = world.tree().find(&kept.path).into_iter().next();
         let place = kept.place;
-        if node.is_some_and(|node| self.choose_node(&node)) {
+        if node.is_some_and(|node| self.select_node(&node)) {
             self.kept = None;
             return;
         }
         // The object does not exist in this state. Keep the cursor, and look again in the next one.
-        self.list.choose(place);
+        self.list.select(place);
         if let Some(kept) = &mut self.kept {
             kept.place = self.list.cursor();
         }

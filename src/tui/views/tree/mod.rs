@@ -3,11 +3,13 @@
 mod draw;
 mod rows;
 
-use super::{Object, Step, View};
+use super::{Object, Step, Target, View};
 use crate::text::escape;
 use crate::tree::Node;
-use crate::tui::keys::{Command, moved};
-use crate::tui::layout::Share;
+use crate::tui::keys::Command;
+use crate::tui::layout::Placement;
+use crate::tui::list::List;
+use crate::tui::matcher::Matcher;
 use crate::tui::pen::Canvas;
 use crate::tui::world::World;
 use rows::Rows;
@@ -15,23 +17,23 @@ use std::collections::HashSet;
 
 /// The tree with its opened directories.
 #[derive(Debug)]
-pub(in crate::tui) struct TreeView {
+struct TreeView {
     rows: Rows,
     /// The row to come back to when a filter is dropped.
     anchor: usize,
 }
 
-impl TreeView {
-    pub(super) fn new(world: &World) -> Self {
-        Self { rows: Rows::new(&world.tree(), &HashSet::from([Node::Image])), anchor: 0 }
-    }
+pub(super) fn open(world: &World) -> Box<dyn View> {
+    Box::new(TreeView { rows: Rows::new(&world.tree(), &HashSet::from([Node::Image])), anchor: 0 })
+}
 
+impl TreeView {
     fn enter(&mut self, world: &World) -> Step {
-        let directory = self.rows.chosen().is_some_and(|row| row.directory);
+        let directory = self.rows.selected().is_some_and(|row| row.directory);
         if !directory {
-            return Step::Detail;
+            return Step::Go(Target::Details);
         }
-        if !self.rows.open(&world.tree()) && !self.rows.choose_first_child() {
+        if !self.rows.open(&world.tree()) && !self.rows.select_first_child() {
             return Step::Say("nothing in it".to_owned());
         }
         Step::Stay
@@ -39,17 +41,23 @@ impl TreeView {
 }
 
 impl View for TreeView {
-    fn crumb(&self, _: &World) -> String {
-        "tree".to_owned()
+    fn title(&self) -> String {
+        "Tree".to_owned()
     }
 
-    fn count(&self, _: &World) -> Option<String> {
-        let hits = self.rows.hits()?;
-        Some(format!("{hits} with {}", escape(self.rows.filter())))
+    fn summary(&self, _: &World) -> Option<String> {
+        Some(match self.rows.hits() {
+            Some(hits) => format!("{hits} with {}", escape(self.rows.filter.text())),
+            None => ":cd :ls :cat :find".to_owned(),
+        })
     }
 
-    fn chosen(&self, _: &World) -> Option<Object> {
-        self.rows.chosen().map(|row| Object::Node(row.node.clone()))
+    fn height(&self) -> usize {
+        usize::MAX
+    }
+
+    fn selected(&self, _: &World) -> Option<Object> {
+        self.rows.selected().map(|row| Object::Node(row.node.clone()))
     }
 
     fn act(&mut self, command: Command, world: &World, height: usize) -> Step {
@@ -57,51 +65,45 @@ impl View for TreeView {
             Command::Open | Command::Right => return self.enter(world),
             Command::Left => {
                 if !self.rows.close() {
-                    self.rows.choose_parent();
+                    self.rows.select_parent();
                 }
             }
-            Command::Back if self.rows.filter().is_empty() => return Step::Back,
-            Command::Back => self.rows.set_filter(""),
-            Command::NextHit | Command::PreviousHit if self.rows.filter().is_empty() => {
+            Command::Unfold if self.rows.close() => {}
+            Command::Unfold | Command::Expand => drop(self.rows.open(&world.tree())),
+            Command::NextHit | Command::PreviousHit if self.rows.filter.is_empty() => {
                 return Step::Say("no filter: / sets one".to_owned());
             }
-            Command::NextHit => {
-                self.rows.next_hit();
-            }
-            Command::PreviousHit => {
-                self.rows.previous_hit();
-            }
-            _ => {
-                if let Some(by) = moved(command, height) {
-                    self.rows.step(by);
-                }
-            }
+            Command::NextHit | Command::PreviousHit => self.rows.select_hit(command == Command::NextHit),
+            _ => drop(self.rows.list.go(command, height)),
+        }
+        if command == Command::Expand {
+            // The contents are what was asked for.
+            self.rows.list.fit(self.rows.len(), 0);
+            self.rows.list.begin_at(self.rows.list.cursor());
         }
         Step::Stay
     }
 
-    fn settle(&mut self, _: &World, (_, height): (usize, usize)) {
-        if height > 0 {
-            self.rows.keep_in_view(height);
-        }
+    fn update(&mut self, _: &World, (_, height): (usize, usize)) {
+        self.rows.list.fit(self.rows.len(), height);
     }
 
     fn draw(&self, world: &World, canvas: &mut Canvas<'_>) {
         draw::draw(&self.rows, world, canvas);
     }
 
-    fn share(&self) -> Share {
-        Share::TREE
+    fn placement(&self) -> Placement {
+        Placement::Beside { from: 80, percent: 45 }
     }
 
     fn click(&mut self, (column, line): (usize, usize), double: bool, world: &World) -> Step {
-        let place = self.rows.top().saturating_add(line);
+        let place = self.rows.list.top().saturating_add(line);
         let Some(clicked) = self.rows.get(place) else {
             return Step::Stay;
         };
         let on_arrow = column == draw::arrow_column(clicked);
         let directory = clicked.directory;
-        self.rows.choose(place);
+        self.rows.select(place);
         // The first click of two on the arrow has done it already.
         if directory && (on_arrow != double) && !self.rows.close() {
             self.rows.open(&world.tree());
@@ -109,23 +111,27 @@ impl View for TreeView {
         Step::Stay
     }
 
-    fn scroll(&mut self, by: isize, height: usize) {
-        self.rows.scroll(by, height);
+    fn list(&self) -> &List {
+        &self.rows.list
     }
 
-    fn filter(&self) -> Option<&str> {
-        Some(self.rows.filter())
+    fn list_mut(&mut self) -> &mut List {
+        &mut self.rows.list
+    }
+
+    fn filter(&self) -> Option<&Matcher> {
+        Some(&self.rows.filter)
     }
 
     fn begin_filter(&mut self) {
-        self.anchor = self.rows.chosen_index();
+        self.anchor = self.rows.selected_index();
     }
 
     fn set_filter(&mut self, text: &str, _: &World) {
         // From where the prompt was opened, so that an erased letter undoes what it did.
-        if text != self.rows.filter() {
+        if text != self.rows.filter.text() {
             self.rows.set_filter("");
-            self.rows.choose_index(self.anchor);
+            self.rows.select_index(self.anchor);
             self.rows.set_filter(text);
         }
     }
@@ -138,9 +144,9 @@ impl View for TreeView {
         if self.rows.hits() != Some(0) {
             return Step::Stay;
         }
-        let filter = escape(self.rows.filter()).into_owned();
+        let filter = escape(self.rows.filter.text()).into_owned();
         self.rows.set_filter("");
-        self.rows.choose_index(self.anchor);
+        self.rows.select_index(self.anchor);
         Step::Say(format!("no expanded entry matches {filter}; press : to search everywhere"))
     }
 
@@ -152,34 +158,30 @@ impl View for TreeView {
     }
 
     /// Falls back to the nearest existing row.
-    fn reveal(&mut self, node: &Node, world: &World) -> bool {
-        self.rows.reveal(&world.tree(), node)
+    fn reveal(&mut self, object: &Object, world: &World) -> bool {
+        matches!(object, Object::Node(node) if self.rows.reveal(&world.tree(), node))
     }
 
-    fn renew(&mut self, world: &World) {
+    fn reload(&mut self, world: &World) {
         let tree = world.tree();
-        let filter = self.rows.filter().to_owned();
-        let mut node = self.rows.chosen().map_or(Node::Root, |row| row.node.clone());
+        let filter = self.rows.filter.text().to_owned();
+        let mut node = self.rows.selected().map_or(Node::Root, |row| row.node.clone());
         self.rows = Rows::new(&tree, &self.rows.opened());
         // What is gone is looked for one directory up.
         while !self.rows.reveal(&tree, &node) && node != Node::Root {
             node = tree.parent(&node);
         }
         self.rows.set_filter(&filter);
-        self.anchor = self.rows.chosen_index();
+        self.anchor = self.rows.selected_index();
     }
 
     fn command_line(&self, world: &World) -> Vec<String> {
-        let chosen = self.rows.chosen();
-        let command = match chosen {
+        let selected = self.rows.selected();
+        let command = match selected {
             Some(row) if !row.directory => "cat",
             _ => "ls",
         };
-        let path = chosen.map_or_else(|| "/".to_owned(), |row| world.tree().path(&row.node));
+        let path = selected.map_or_else(|| "/".to_owned(), |row| world.tree().path(&row.node));
         vec![command.to_owned(), path]
-    }
-
-    fn place(&self) -> (usize, usize, usize) {
-        (self.rows.cursor(), self.rows.top(), self.rows.len())
     }
 }

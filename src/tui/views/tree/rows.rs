@@ -1,9 +1,10 @@
 //! The rows of the tree: those of opened directories only, flat, parents before children. The cursor
 //! and the top count rows that are shown; a filter hides rows, it never closes any.
 
-use crate::tree::{Child, Node, Pattern, Tree};
+use crate::tree::{Child, Node, Tree};
+use crate::tui::list::List;
+use crate::tui::matcher::Matcher;
 use std::collections::HashSet;
-use std::ops::Range;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Row {
@@ -21,37 +22,6 @@ pub(super) struct Row {
     whole: bool,
 }
 
-/// What names are filtered by: letters in them, or a pattern for all of a name.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Filter {
-    text: String,
-    pattern: Option<Pattern>,
-}
-
-impl Filter {
-    fn new(text: &str) -> Self {
-        Self { text: text.to_owned(), pattern: Pattern::new(text) }
-    }
-
-    /// The byte range of the match. Case-insensitive unless the filter has a capital.
-    pub(super) fn hit(&self, name: &str) -> Option<Range<usize>> {
-        if self.text.is_empty() {
-            return None;
-        }
-        if let Some(pattern) = &self.pattern {
-            return pattern.matches(name).then_some(0..name.len());
-        }
-        let at = if self.text.contains(char::is_uppercase) {
-            name.find(&self.text)?
-        } else {
-            let wanted = self.text.as_bytes();
-            let mut windows = name.as_bytes().windows(wanted.len());
-            windows.position(|w| w.eq_ignore_ascii_case(wanted))?
-        };
-        Some(at..at.saturating_add(self.text.len()))
-    }
-}
-
 /// What a filter leaves.
 #[derive(Clone, Debug)]
 struct Shown {
@@ -63,10 +33,9 @@ struct Shown {
 #[derive(Clone, Debug)]
 pub(super) struct Rows {
     rows: Vec<Row>,
-    filter: Filter,
+    pub(super) filter: Matcher,
     shown: Option<Shown>,
-    cursor: usize,
-    top: usize,
+    pub(super) list: List,
 }
 
 impl Rows {
@@ -75,7 +44,7 @@ impl Rows {
         let mut rows =
             vec![Row { depth: 0, name: "/".to_owned(), node: Node::Root, directory: true, open: true, whole: false }];
         fill(tree, &Node::Root, 1, open, &mut rows);
-        Self { rows, filter: Filter::default(), shown: None, cursor: 0, top: 0 }
+        Self { rows, filter: Matcher::default(), shown: None, list: List::default() }
     }
 
     /// How many rows are shown; never 0, for the root always is.
@@ -88,29 +57,14 @@ impl Rows {
         self.shown.as_ref().map(|shown| shown.hits)
     }
 
-    /// The text that rows are filtered by; empty for no filter.
-    pub(super) fn filter(&self) -> &str {
-        &self.filter.text
-    }
-
     /// A row that is shown, by its index.
     pub(super) fn get(&self, place: usize) -> Option<&Row> {
         self.rows.get(self.index(place)?)
     }
 
-    /// The position of the selected row.
-    pub(super) fn cursor(&self) -> usize {
-        self.cursor
-    }
-
-    /// The position of the first row on the screen.
-    pub(super) fn top(&self) -> usize {
-        self.top
-    }
-
     /// The selected row.
-    pub(super) fn chosen(&self) -> Option<&Row> {
-        self.get(self.cursor)
+    pub(super) fn selected(&self) -> Option<&Row> {
+        self.get(self.list.cursor())
     }
 
     pub(super) fn opened(&self) -> HashSet<Node> {
@@ -134,35 +88,14 @@ impl Rows {
     }
 
     /// Selects a row by its index, the last one when there is none.
-    pub(super) fn choose(&mut self, place: usize) {
-        self.cursor = place.min(self.len().saturating_sub(1));
-    }
-
-    /// Selects another row by its distance, the first or last when it is beyond.
-    pub(super) fn step(&mut self, by: isize) {
-        self.choose(self.cursor.saturating_add_signed(by));
-    }
-
-    /// Moves the rows under the window, the cursor only as far as it must to stay inside.
-    pub(super) fn scroll(&mut self, by: isize, height: usize) {
-        let last_top = self.len().saturating_sub(height);
-        self.top = self.top.saturating_add_signed(by).min(last_top);
-        let last = self.top.saturating_add(height.saturating_sub(1));
-        self.choose(self.cursor.clamp(self.top, last));
-    }
-
-    /// Moves the window so that the cursor is inside and no row is missing below the last.
-    pub(super) fn keep_in_view(&mut self, height: usize) {
-        self.choose(self.cursor);
-        let height = height.max(1);
-        let lowest = self.cursor.saturating_sub(height.saturating_sub(1));
-        self.top = self.top.clamp(lowest, self.cursor);
-        self.top = self.top.min(self.len().saturating_sub(height));
+    pub(super) fn select(&mut self, place: usize) {
+        self.list.fit(self.len(), 0);
+        self.list.select(place);
     }
 
     /// Opens the selected directory. Returns whether that changed anything.
     pub(super) fn open(&mut self, tree: &Tree<'_>) -> bool {
-        let Some(index) = self.index(self.cursor) else {
+        let Some(index) = self.index(self.list.cursor()) else {
             return false;
         };
         let filtered = self.shown.is_some();
@@ -199,7 +132,7 @@ impl Rows {
 
     /// Closes the selected directory. Returns whether it was open; the root never closes.
     pub(super) fn close(&mut self) -> bool {
-        let Some(index) = self.index(self.cursor).filter(|index| *index > 0) else {
+        let Some(index) = self.index(self.list.cursor()).filter(|index| *index > 0) else {
             return false;
         };
         let end = self.end(index);
@@ -226,24 +159,24 @@ impl Rows {
     }
 
     /// Selects the directory that the selected row is in.
-    pub(super) fn choose_parent(&mut self) {
-        let Some(index) = self.index(self.cursor) else {
+    pub(super) fn select_parent(&mut self) {
+        let Some(index) = self.index(self.list.cursor()) else {
             return;
         };
         let depth = self.rows.get(index).map_or(0, |row| row.depth);
         let before = self.rows.get(..index).unwrap_or_default();
         if let Some(parent) = before.iter().rposition(|row| row.depth < depth) {
-            self.choose(self.place(parent).unwrap_or(0));
+            self.select(self.place(parent).unwrap_or(0));
         }
     }
 
     /// Selects the first shown child of the selected row. Returns whether there is one.
-    pub(super) fn choose_first_child(&mut self) -> bool {
-        let depth = self.chosen().map_or(0, |row| row.depth);
-        let next = self.cursor.saturating_add(1);
+    pub(super) fn select_first_child(&mut self) -> bool {
+        let depth = self.selected().map_or(0, |row| row.depth);
+        let next = self.list.cursor().saturating_add(1);
         let is_child = self.get(next).is_some_and(|row| row.depth > depth);
         if is_child {
-            self.choose(next);
+            self.select(next);
         }
         is_child
     }
@@ -278,28 +211,28 @@ impl Rows {
         if self.place(index).is_none() {
             self.set_filter("");
         }
-        self.choose(self.place(index).unwrap_or(0));
+        self.select(self.place(index).unwrap_or(0));
         found
     }
 
     /// Shows only matching rows and their ancestors, and moves to the next match.
     pub(super) fn set_filter(&mut self, filter: &str) {
-        if filter == self.filter.text {
+        if filter == self.filter.text() {
             return;
         }
-        let index = self.index(self.cursor).unwrap_or(0);
-        self.filter = Filter::new(filter);
+        let index = self.index(self.list.cursor()).unwrap_or(0);
+        self.filter = Matcher::new(filter);
         for row in &mut self.rows {
             row.whole = false;
         }
-        if filter.is_empty() {
+        if self.filter.is_empty() {
             self.shown = None;
-            self.choose(index);
+            self.select(index);
             return;
         }
         self.show_again(index);
-        if !self.is_hit_at(self.cursor) {
-            self.next_hit();
+        if !self.selected().is_some_and(|row| self.is_hit(row)) {
+            self.select_hit(true);
         }
     }
 
@@ -308,45 +241,32 @@ impl Rows {
         let shown = self.filtered();
         let place = shown.rows.partition_point(|shown| *shown < index);
         self.shown = Some(shown);
-        self.choose(place);
+        self.select(place);
     }
 
-    /// The index of the selected row, to come back to with [`Rows::choose_index`] while no directory is
+    /// The index of the selected row, to come back to with [`Rows::select_index`] while no directory is
     /// opened or closed.
-    pub(super) fn chosen_index(&self) -> usize {
-        self.index(self.cursor).unwrap_or(0)
+    pub(super) fn selected_index(&self) -> usize {
+        self.index(self.list.cursor()).unwrap_or(0)
     }
 
     /// Selects a row by its index, the first one when it is not shown.
-    pub(super) fn choose_index(&mut self, index: usize) {
-        self.choose(self.place(index).unwrap_or(0));
+    pub(super) fn select_index(&mut self, index: usize) {
+        self.select(self.place(index).unwrap_or(0));
     }
 
-    /// The byte range of the match in a name.
-    pub(super) fn hit(&self, name: &str) -> Option<Range<usize>> {
-        self.filter.hit(name)
+    fn is_hit(&self, row: &Row) -> bool {
+        !self.filter.is_empty() && self.filter.keeps([&row.name])
     }
 
-    /// Whether the filter hits the row at a place.
-    pub(super) fn is_hit_at(&self, place: usize) -> bool {
-        let row = self.get(place);
-        row.is_some_and(|row| self.hit(&row.name).is_some())
-    }
-
-    /// Selects the next hit, the first one after the last.
-    pub(super) fn next_hit(&mut self) -> bool {
-        let after = self.cursor.saturating_add(1)..self.len();
-        let hit = after.chain(0..self.cursor).find(|p| self.is_hit_at(*p));
-        self.cursor = hit.unwrap_or(self.cursor);
-        hit.is_some()
-    }
-
-    /// Selects the hit before, the last one before the first.
-    pub(super) fn previous_hit(&mut self) -> bool {
-        let after = self.cursor.saturating_add(1)..self.len();
-        let hit = after.chain(0..self.cursor).rfind(|p| self.is_hit_at(*p));
-        self.cursor = hit.unwrap_or(self.cursor);
-        hit.is_some()
+    /// Selects the next or previous hit, wrapping around.
+    pub(super) fn select_hit(&mut self, forward: bool) {
+        let cursor = self.list.cursor();
+        let mut hits = (cursor + 1..self.len())
+            .chain(0..cursor)
+            .filter(|place| self.get(*place).is_some_and(|row| self.is_hit(row)));
+        let hit = if forward { hits.next() } else { hits.next_back() };
+        self.select(hit.unwrap_or(cursor));
     }
 
     fn filtered(&self) -> Shown {
@@ -363,7 +283,7 @@ impl Rows {
             while above.last().is_some_and(|a| a.depth >= row.depth) {
                 above.pop();
             }
-            let hit = self.hit(&row.name).is_some();
+            let hit = self.is_hit(row);
             hits = hits.saturating_add(usize::from(hit));
             let covered = above.last().is_some_and(|a| a.whole);
             let shown = hit || covered || index == 0;

@@ -1,0 +1,90 @@
+//! The cluster's history, prepared in the background so that a frame only has to look things up.
+
+use super::theme::Status;
+use super::work::Watch;
+use super::world::World;
+use crate::history::{ClusterEvent, ClusterHistory, HistoryOptions, Interval, IntervalKind, Point};
+use crate::log::Base;
+use crate::tree::Secrets;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+#[derive(Debug, Default)]
+pub(super) struct EventLog {
+    /// Each event, followed by what it unfolds to.
+    pub(super) rows: Vec<EventRow>,
+    pub(super) intervals: Vec<Interval>,
+    /// How many partitions are offline from each point on.
+    pub(super) offline: Vec<(Point, u64)>,
+    /// The times of all events, unfolded and sorted, in milliseconds.
+    pub(super) times: Vec<i64>,
+    /// The brokers that have a lane.
+    pub(super) brokers: BTreeSet<i32>,
+    /// The first and last record; None for a snapshot without a log.
+    pub(super) range: Option<(Point, Point)>,
+}
+
+/// An event, or one of its effects. Texts are raw.
+#[derive(Debug)]
+pub(super) struct EventRow {
+    pub(super) depth: usize,
+    /// The index after its last descendant.
+    pub(super) next: usize,
+    pub(super) start: Point,
+    pub(super) end: Point,
+    pub(super) status: Status,
+    /// The text while it is folded, with its effects.
+    pub(super) summary: String,
+    /// The text while it is unfolded; None for an effect.
+    pub(super) title: Option<String>,
+    /// As `kraftlens history` takes it: `broker:2`.
+    pub(super) object: Option<String>,
+}
+
+impl EventLog {
+    /// Replays the whole log of the state, whatever moment that is at. None if canceled.
+    pub(super) fn read(world: &World, watch: &Watch) -> Option<Self> {
+        let own = world.state.image().log();
+        // If the files are gone, the history begins where the state does.
+        let log = Arc::new(own.again(None, Base::History).unwrap_or_else(|_| own.up_to(None)));
+        let options = HistoryOptions { reveal: world.secrets == Secrets::Revealed, ..HistoryOptions::default() };
+        let history = ClusterHistory::read(&log, &options, watch)?;
+        let mut times: Vec<i64> = history.all_events().iter().map(|event| event.start.time.0).collect();
+        times.sort_unstable();
+        let mut rows = Vec::new();
+        history.events.iter().for_each(|event| flatten(event, 0, &mut rows));
+        let brokers = history.intervals.iter().filter_map(|interval| match interval.kind {
+            IntervalKind::Broker { id, .. } => Some(id),
+            _ => None,
+        });
+        let brokers = brokers.collect();
+        Some(Self {
+            rows,
+            times,
+            brokers,
+            intervals: history.intervals,
+            offline: history.offline,
+            range: history.range,
+        })
+    }
+
+    /// The events that are not inside another one, with their indexes.
+    pub(super) fn top_level(&self) -> impl DoubleEndedIterator<Item = (usize, &EventRow)> {
+        self.rows.iter().enumerate().filter(|(_, row)| row.depth == 0)
+    }
+}
+
+fn flatten(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
+    let (index, start, end) = (rows.len(), event.start, event.end);
+    let status = event.severity().map_or(Status::Plain, Status::from);
+    let (summary, title) = (event.summary(), Some(event.title()));
+    rows.push(EventRow { depth, next: 0, start, end, status, summary, title, object: event.object() });
+    // The details of a topic's event repeat its children.
+    for summary in event.details().into_iter().filter(|_| event.is_fold() || event.children.is_empty()) {
+        let (depth, next) = (depth + 1, rows.len() + 1);
+        rows.push(EventRow { depth, next, start, end, status: Status::Plain, summary, title: None, object: None });
+    }
+    event.children.iter().for_each(|child| flatten(child, depth + 1, rows));
+    let next = rows.len();
+    rows.get_mut(index).into_iter().for_each(|row| row.next = next);
+}

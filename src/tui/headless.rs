@@ -1,0 +1,229 @@
+//! Drives the browser without a terminal, for benchmarks, random walks and fuzzing.
+
+use super::keys::{BINDINGS, Command, Key};
+use super::layout::inside;
+use super::model::{Action, Content, Mode, Model, Reading};
+use super::theme::Theme;
+use super::work::{Watch, Work};
+use super::world::{Loaded, Settings};
+use super::{Event, frame};
+use crate::error::Result;
+use crate::image::State;
+use crate::log::Options;
+use crate::tree::Secrets;
+use ratatui::Terminal;
+use ratatui::backend::TestBackend;
+use ratatui::buffer::{Buffer, Cell};
+use ratatui::layout::Rect;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, channel};
+use tui_input::Input;
+
+/// Characters that take other room than their bytes suggest.
+const UNUSUAL: [char; 4] = ['日', '\u{301}', '\u{202e}', '\x1b'];
+/// Lines for `:` that chance would hardly type.
+const LINES: [&str; 16] = [
+    "partitions",
+    "features",
+    "files",
+    "cd /image/topics",
+    "offset 5",
+    "@start",
+    "@3..9",
+    "@-2m",
+    "controllers",
+    "copies",
+    "find /image/cluster",
+    "cat /image/*/*",
+    "ls ..",
+    "history topic",
+    "list voters",
+    "changes",
+];
+
+pub(super) fn settings(work: Work) -> Settings {
+    Settings { secrets: Secrets::Masked, may_reveal: true, work, flags: Vec::new(), now: None }
+}
+
+/// Reads a path as the browser does.
+pub(super) fn load(path: &Path) -> Result<Loaded> {
+    Loaded::open(&[path.to_owned()], None, &Options::default(), &Watch::default())
+}
+
+/// Parses keys: literal characters, and named keys in angle brackets.
+pub(super) fn keys_of(text: &str) -> Vec<Key> {
+    const NAMED: [(&str, Key); 9] = [
+        ("<Enter>", Key::Enter),
+        ("<Esc>", Key::Esc),
+        ("<Tab>", Key::Tab),
+        ("<BS>", Key::Backspace),
+        ("<Up>", Key::Up),
+        ("<Down>", Key::Down),
+        ("<C-d>", Key::Ctrl('d')),
+        ("<C-u>", Key::Ctrl('u')),
+        ("<PgDn>", Key::PageDown),
+    ];
+    let mut keys = Vec::new();
+    let mut rest = text;
+    while let Some(c) = rest.chars().next() {
+        let named = NAMED.iter().find_map(|(name, key)| Some((rest.strip_prefix(name)?, *key)));
+        let one = || (rest.get(c.len_utf8()..).unwrap_or_default(), Key::Char(c));
+        let (next, key) = named.unwrap_or_else(one);
+        keys.push(key);
+        rest = next;
+    }
+    keys
+}
+
+/// A browser of 120x40 without a terminal. Its background tasks run on threads, as they do with one.
+#[derive(Debug)]
+pub struct HeadlessApp {
+    model: Model,
+    events: Receiver<Event>,
+    screen: Terminal<TestBackend>,
+}
+
+impl HeadlessApp {
+    /// The browser over a state that has been read, without time travel.
+    pub fn new(state: Arc<State>) -> Self {
+        Self::with(Loaded::new(state))
+    }
+
+    /// The browser over a path.
+    ///
+    /// # Errors
+    /// When the path cannot be read.
+    pub fn open(path: &Path) -> Result<Self> {
+        load(path).map(Self::with)
+    }
+
+    fn with(loaded: Loaded) -> Self {
+        let (size, (sender, events)) = ((120, 40), channel());
+        let mut model = Model::new(Reading::default(), settings(Work::Background(sender)), size);
+        model.update(Action::Loaded(Box::new(Ok(loaded))));
+        let Ok(screen) = Terminal::new(TestBackend::new(size.0, size.1));
+        Self { model, events, screen }
+    }
+
+    /// Presses keys, such as `3j<Enter>`, and draws the next frame without waiting for background tasks.
+    pub fn press(&mut self, keys: &str) -> &mut Self {
+        for key in keys_of(keys) {
+            self.model.press(key);
+        }
+        let Ok(_) = self.screen.draw(|frame| frame::draw(&self.model, Theme::Colours, frame));
+        self
+    }
+
+    /// Waits until all panels are filled in, and returns the screen.
+    ///
+    /// # Panics
+    /// When a background task does.
+    pub fn finish(&mut self) -> String {
+        while self.model.is_busy() {
+            assert!(matches!(self.events.recv(), Ok(Event::Worked)), "a background task failed");
+            self.model.update(Action::Worked);
+        }
+        self.press("").screen.backend().to_string()
+    }
+}
+
+/// Logs that are read and diagnosed once, for many scripts to be played on.
+#[derive(Debug)]
+pub struct Stage {
+    logs: Vec<Loaded>,
+    /// The keys that are not printable ASCII.
+    keys: Vec<Key>,
+}
+
+impl Stage {
+    /// Each script begins at the end of the first log.
+    ///
+    /// # Errors
+    /// When a path cannot be read.
+    pub fn open(paths: &[impl AsRef<Path>]) -> Result<Self> {
+        let mut logs = Vec::new();
+        for path in paths {
+            let mut loaded = load(path.as_ref())?;
+            let mut model = Model::new(Reading::default(), settings(Work::Inline), (0, 0));
+            model.update(Action::Loaded(Box::new(Ok(loaded.clone()))));
+            if let Content::Ready(browser) = model.content {
+                (loaded.health, loaded.events) = (browser.world.health, browser.world.events);
+            }
+            logs.push(loaded);
+        }
+        let named = BINDINGS.iter().flat_map(|b| b.keys).copied().filter(|key| !matches!(key, Key::Char(_)));
+        Ok(Self { logs, keys: named.chain(UNUSUAL.map(Key::Char)).collect() })
+    }
+
+    /// Plays bytes as events: printable ASCII and `\n` are those keys, the rest are other keys, the mouse and sizes of
+    /// the screen. Draws after `every` events and at the end. Returns the last screen, its message and what was copied.
+    ///
+    /// # Panics
+    /// When the browser does, draws outside its screen, or has its cursor where nobody sees it.
+    pub fn play(&self, script: &[u8], every: usize) -> String {
+        let mut model = Model::new(Reading::default(), settings(Work::Inline), (0, 0));
+        self.load(0).map(|action| model.update(action));
+        // Most scripts leave the overview at once, so it is not laid out before the first event.
+        model.size = (80, 20);
+        let mut script = script.iter().copied();
+        for step in 1usize.. {
+            let Some(what) = script.next() else { break };
+            let mut next = |end: u8| u16::from(script.next().unwrap_or(0).checked_rem(end).unwrap_or(0));
+            let action = match what {
+                0..3 => Some(Action::Resize(next(200), next(40))),
+                3 => self.load(next(8).into()),
+                4..10 => {
+                    Some(Action::Wheel { column: next(200), row: next(40), by: isize::from(what).saturating_sub(7) })
+                }
+                10..16 => model.action(Key::Enter),
+                16..24 => Some(Action::Click { column: next(200), row: next(40), double: what < 20 }),
+                24..32 => {
+                    if let (Mode::Panes, Some(line)) =
+                        (&model.mode, LINES.get(usize::from(what % 8) + 8 * usize::from(next(2))))
+                    {
+                        model.mode = Mode::GoTo { line: Input::from(*line), hint: None, back: 0 };
+                    }
+                    model.action(Key::Enter)
+                }
+                b' '..=b'~' => model.action(Key::Char(what.into())),
+                _ => self.keys.iter().cycle().nth(what.into()).and_then(|key| model.action(*key)),
+            };
+            if let Content::Ready(browser) = &mut model.content {
+                browser.keeps_diagnosis = true;
+            }
+            // The search for a healthy state is many audits, and then a move like any other.
+            let action = action.filter(|action| !matches!(action, Action::Do(Command::Healthy)));
+            model.update(action.unwrap_or(Action::Worked));
+            assert!(sees_cursor(&model), "the cursor is outside at step {step}");
+            if step.is_multiple_of(every) {
+                screen(&model);
+            }
+        }
+        let said = model.message.iter().chain(&model.copied).map(String::as_str);
+        screen(&model).content.iter().map(Cell::symbol).chain(said).collect()
+    }
+
+    fn load(&self, log: usize) -> Option<Action> {
+        let loaded = self.logs.get(log).or(self.logs.first())?;
+        Some(Action::Loaded(Box::new(Ok(loaded.clone()))))
+    }
+}
+
+fn screen(model: &Model) -> Buffer {
+    let mut buffer = Buffer::empty(Rect::new(0, 0, model.size.0, model.size.1));
+    let cursor = frame::paint(model, &mut buffer);
+    assert!(cursor.is_none_or(|cursor| buffer.area.contains(cursor.into())));
+    buffer
+}
+
+/// Whether the cursor is in the window of its view, where there is room for one.
+fn sees_cursor(model: &Model) -> bool {
+    let (Content::Ready(browser), Some(layout)) = (&model.content, model.layout()) else {
+        return true;
+    };
+    let (Some(screen), Some(view)) = (browser.screen(), browser.view()) else { return true };
+    let list = view.list();
+    let page = layout.panels.get(screen.active).map_or(0, |area| list.page(inside(*area).height.into()));
+    page == 0 || (list.top()..list.top() + page).contains(&list.cursor())
+}

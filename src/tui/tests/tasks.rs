@@ -1,0 +1,95 @@
+//! What people come to find out, each within ten keys on a small terminal. The answers are the story in the README of
+//! the demo.
+
+use super::{DEMO, browser, crumbs_of, keys, line_with, place, started};
+use crate::tui::headless::keys_of;
+use crate::tui::model::Model;
+
+#[track_caller]
+fn after(typed: &str) -> Model {
+    assert!(keys_of(typed).len() <= 10, "{typed}");
+    let mut model = started(DEMO, (80, 24));
+    keys(&mut model, typed);
+    model
+}
+
+#[test]
+fn why_a_partition_is_offline_and_since_when() {
+    line_with(&after(""), &["✗ 2", "down 48m"]);
+    let model = after(":audit 0<Enter>d");
+    assert_eq!(place(&model).0, "/image/topics/byName/audit/0");
+    line_with(&model, &["down", "broker 2"]);
+    let model = after("<Enter>");
+    line_with(&model, &["16:57:02"]);
+    line_with(&model, &["offline", "audit-0"]);
+}
+
+#[test]
+fn which_controllers_were_decommissioned_or_removed() {
+    line_with(&after(""), &["⊘ 3000", "decommissioned"]);
+    let model = after("4G");
+    line_with(&model, &["⊘ 3000", "10:52:40"]);
+    line_with(&model, &["10:40:15"]);
+    let mut model = started(super::DYNAMIC, (80, 24));
+    keys(&mut model, "4");
+    line_with(&model, &["3003", "removed", "06:05:07"]);
+}
+
+#[test]
+fn which_static_configs_differ_and_what_is_in_force() {
+    line_with(&after("5"), &["! num.io.threads", "8 (1, 2)", "2 (3)"]);
+    let model = after("5j");
+    line_with(&model, &["min.insync.replicas", "2 (1, 3)", "1 (2)"]);
+    line_with(&model, &["▶ dynamic, all brokers", "2"]);
+}
+
+#[test]
+fn what_configs_a_deleted_topic_had() {
+    // The demo's deleted topic had none. This one got its config at offset 48.
+    let mut model = started(super::DYNAMIC, (80, 24));
+    keys(&mut model, "2/delet<Enter> ");
+    line_with(&model, &["topic doomed deleted"]);
+    line_with(&model, &["retention.bytes", "1048576"]);
+}
+
+#[test]
+fn how_long_the_rolling_restart_took_and_what_was_offline() {
+    let model = after("2/rolli<Enter> ");
+    line_with(&model, &["12:24:00", "44m"]);
+    line_with(&model, &["audit-0", "offline", "6m"]);
+}
+
+#[test]
+fn what_changed_since_the_morning() {
+    let mut model = after(":9:00..<Enter>");
+    assert_eq!(crumbs_of(&model), "changes");
+    keys(&mut model, "/invoices<Enter>");
+    line_with(&model, &["- topic invoices"]);
+}
+
+#[test]
+fn an_event_leads_to_its_moment_and_to_what_it_changed() {
+    let has_invoices = |model: &Model| browser(model).world.state.image().topics().by_name("invoices").is_some();
+    let mut model = after("2kD");
+    line_with(&model, &["- topic invoices"]);
+    assert!(browser(&model).world.here.is_end);
+    keys(&mut model, "<Esc>k<Enter>");
+    assert_eq!((&*crumbs_of(&model), has_invoices(&model)), ("overview", true));
+    keys(&mut model, "<Esc>j<Enter>");
+    assert!(!has_invoices(&model));
+    // The time that an event shows includes that event.
+    keys(&mut model, ":15:36:18<Enter>");
+    assert!(has_invoices(&model));
+    keys(&mut model, ":15:36:19<Enter>");
+    assert!(!has_invoices(&model));
+}
+
+#[test]
+fn the_lanes_zoom_around_the_cursor() {
+    let down = |model: &Model| line_with(model, &["broker 2", "×"]).1.matches('×').count();
+    assert!(down(&after("2++")) >= 3 * down(&after("2")));
+    assert_eq!(down(&after("2++--")), down(&after("2")));
+    // A column is about eight minutes, and the event before the outage is 81 minutes earlier.
+    assert_eq!(place(&after("2h")).0, "topic:invoices");
+    assert_eq!(place(&after("2hl")).0, "broker:2");
+}

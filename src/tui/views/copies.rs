@@ -1,0 +1,95 @@
+//! The nodes' copies of the metadata, and how far each is behind the newest. Enter opens one.
+
+use super::grid::Column;
+use super::listing::{ListView, Listing, Row, Source};
+use super::{Target, View, arguments, bar};
+use crate::page::{self, Page};
+use crate::text::{Clock, Span, Thousands, counted};
+use crate::tui::health::NodeCopy;
+use crate::tui::keys::Command;
+use crate::tui::theme::{self, Status};
+use crate::tui::work::Watch;
+use crate::tui::world::World;
+
+#[derive(Debug)]
+struct Copies;
+
+pub(super) fn open(world: &World) -> Box<dyn View> {
+    ListView::open(Copies, world)
+}
+
+impl Source for Copies {
+    fn title(&self) -> String {
+        "Copies".to_owned()
+    }
+
+    fn columns(&self) -> Vec<Column> {
+        vec![
+            Column::subject("directory"),
+            Column::number("node"),
+            Column::number("offset"),
+            Column::subject("lag"),
+            Column::bar(),
+            Column::text("last record"),
+        ]
+    }
+
+    fn offers(&self) -> &'static [Command] {
+        &[Command::NextCopy]
+    }
+
+    fn load(&self, world: &World, _: bool, _: &Watch) -> Option<Listing> {
+        let copies = &world.input.copies;
+        // How many records and milliseconds a copy is behind the newest of its cluster.
+        let lag = |copy: &NodeCopy| {
+            let newest = copies.iter().find(|other| other.cluster == copy.cluster)?.end.as_ref().ok()?;
+            let (offset, time) = copy.end.as_ref().ok()?;
+            Some((newest.0.0.saturating_sub(offset.0), newest.1.0.saturating_sub(time.0)))
+        };
+        let greatest = copies.iter().filter_map(lag).map(|(records, _)| records.max(0) as usize).max().unwrap_or(0);
+        let row = |(index, copy): (usize, &NodeCopy)| {
+            let below = world.input.paths.iter().find_map(|path| copy.path.strip_prefix(path).ok());
+            let dir = below.filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(&copy.path).to_string_lossy();
+            let is_open = world.copy_index() == Some(index);
+            let name = dir.trim_end_matches("/__cluster_metadata-0").to_owned() + if is_open { " (open)" } else { "" };
+            let (records, millis) = lag(copy).unwrap_or_default();
+            let count = counted(Thousands(records.unsigned_abs()), "record", "records");
+            let (status, behind) = match &copy.end {
+                Err(_) => (Status::Error, "unreadable".to_owned()),
+                Ok(_) if copies.first().is_some_and(|newest| newest.cluster != copy.cluster) => {
+                    (Status::Warning, "another cluster".to_owned())
+                }
+                Ok(_) if records > 0 => (Status::Plain, format!("{count}, {}", Span(millis.max(0)))),
+                Ok(_) if records < 0 => (Status::Warning, format!("{count} more, of an older epoch")),
+                Ok(_) => (Status::Good, "none".to_owned()),
+            };
+            let end = copy.end.as_ref().ok();
+            let (offset, time) =
+                end.map(|(offset, time)| (offset.to_string(), Clock(*time).to_string())).unwrap_or_default();
+            let mut details = Page::default();
+            let facts = [
+                ("directory", Some(copy.path.to_string_lossy().into_owned())),
+                ("cluster", copy.cluster.clone()),
+                (
+                    "last record",
+                    Some(copy.end.clone().map_or_else(|why| why, |_| format!("{time} UTC (offset {offset})"))),
+                ),
+            ];
+            details.rows(facts.into_iter().filter_map(|(label, text)| Some(page::Row::new(label, text?))).collect());
+            let node = copy.node.map_or("-".to_owned(), |id| id.to_string());
+            let row =
+                Row::new(status, [&name, &node, &offset, &behind, &bar(records.max(0) as usize, greatest, 8), &time]);
+            row.styled(4, theme::WARNING).with_details(name, details, None).leading_to(Target::Copy(copy.path.clone()))
+        };
+        let listing = Listing::new(copies.iter().enumerate().map(row).collect(), "");
+        Some(if copies.is_empty() {
+            listing.with_summary("only this one; open a directory with several nodes")
+        } else {
+            listing
+        })
+    }
+
+    fn command_line(&self, _: &World) -> Vec<String> {
+        arguments("compare")
+    }
+}

@@ -1,0 +1,61 @@
+//! The problems, a line each. The details have their consequences, fixes and objects.
+
+use super::grid::Column;
+use super::listing::{ListView, Listing, Row, Source};
+use super::{View, arguments};
+use crate::problem::Severity;
+use crate::text::counted;
+use crate::tui::keys::Command;
+use crate::tui::theme;
+use crate::tui::work::Watch;
+use crate::tui::world::World;
+
+#[derive(Debug)]
+struct Problems {
+    with_codes: bool,
+}
+
+pub(super) fn open(with_codes: bool, world: &World) -> Box<dyn View> {
+    ListView::open(Problems { with_codes }, world)
+}
+
+impl Source for Problems {
+    fn title(&self) -> String {
+        "Problems".to_owned()
+    }
+
+    fn columns(&self) -> Vec<Column> {
+        let code = self.with_codes.then(|| Column::text(""));
+        std::iter::once(Column::subject("")).chain(code).collect()
+    }
+
+    fn offers(&self) -> &'static [Command] {
+        if self.with_codes { &[Command::All] } else { &[] }
+    }
+
+    fn load(&self, world: &World, all: bool, _: &Watch) -> Option<Listing> {
+        let Some(health) = &world.health else {
+            return Some(Listing::new(Vec::new(), "checking …").with_summary(""));
+        };
+        let (notes, serious) =
+            (health.count(Severity::Info), health.count(Severity::Error) + health.count(Severity::Warning));
+        // With nothing worse to show, the tab has room for the notes.
+        let all = all || self.with_codes && serious == 0;
+        let shown = health.problems.iter().filter(|problem| all || problem.severity > Severity::Info);
+        let rows = shown.map(|problem| {
+            let row = Row::new(problem.severity.into(), [&problem.message, problem.code]).styled(1, theme::DIM);
+            row.with_details(problem.code, problem.details.clone(), None)
+        });
+        let empty = if health.is_thorough { "No problem found." } else { "No damage found; still checking …" };
+        let hint = if all { "" } else { " (a shows them)" };
+        let summary = match counted(notes, "note", "notes") {
+            notes_text if self.with_codes && notes > 0 => format!("{serious}, and {notes_text}{hint}"),
+            _ => serious.to_string(),
+        };
+        Some(Listing::new(rows.collect(), empty).with_summary(summary))
+    }
+
+    fn command_line(&self, _: &World) -> Vec<String> {
+        arguments("audit")
+    }
+}

@@ -1,0 +1,340 @@
+//! Time as a picture: a lane for the quorum's leader, for each broker, and for partitions in trouble.
+//!
+//! ```text
+//!              ╷09:00    ╷10:00    ╷11:00    ╷12:00
+//!  leader      3001━━━━━━━━━━━━━━━━━━━━━━━━━3002━━━━━━
+//!  broker 1    ━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━··━━━━
+//!  broker 2    ━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━×××
+//!  offline                                         ███
+//!  changes     ▃▁      ▁       ▁  ▂         ▁   ▅▅ █
+//!                                         12:36:02 ▲
+//! ```
+
+use crate::history::{BrokerState, Interval, IntervalKind, Point};
+use crate::ids::Timestamp;
+use crate::text::Clock;
+use crate::tui::events::EventLog;
+use crate::tui::pen::Canvas;
+use crate::tui::theme;
+use foldhash::HashMap;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use ratatui::widgets::{Sparkline, Widget as _};
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+
+/// Columns for the names of the lanes.
+pub(super) const LABEL: usize = 15;
+/// The lines besides those of brokers: axis, leader, out of sync, offline, changes and cursor.
+pub(super) const FIXED: usize = 6;
+const DAY: i64 = 86_400_000;
+
+/// The stretch of time on the screen, in milliseconds. Timestamps come from the log, so they may be anything.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Window {
+    start: i64,
+    /// At least 1.
+    length: i64,
+    /// At least 1.
+    columns: usize,
+}
+
+impl Window {
+    /// The range, halved `zoom` times and placed around `center`, in a pane `width` wide.
+    pub(super) fn new((first, last): (Point, Point), zoom: u32, center: i64, width: usize) -> Self {
+        let whole = last.since(first).max(1);
+        let length = (whole >> zoom).max(1);
+        let latest = first.time.0.saturating_add(whole - length);
+        let start = center.saturating_sub(length / 2).clamp(first.time.0, latest);
+        Self { start, length, columns: width.saturating_sub(LABEL + 1).max(1) }
+    }
+
+    pub(super) fn length(self) -> i64 {
+        self.length
+    }
+
+    pub(super) fn contains(self, time: i64) -> bool {
+        (0..=self.length).contains(&time.saturating_sub(self.start))
+    }
+
+    /// The column of a time, or the nearest one.
+    pub(super) fn column(self, time: i64) -> usize {
+        let passed = i128::from(time.saturating_sub(self.start).max(0));
+        (passed * self.columns as i128 / i128::from(self.length)).min(self.columns as i128 - 1) as usize
+    }
+
+    /// The last millisecond of a column, which may be outside the window.
+    pub(super) fn time(self, column: isize) -> i64 {
+        let (next, columns) = (column as i128 + 1, self.columns as i128);
+        let passed = (next * i128::from(self.length) + columns - 1).div_euclid(columns) - i128::from(next != columns);
+        self.start.saturating_add(passed.clamp(i64::MIN.into(), i64::MAX.into()) as i64)
+    }
+
+    /// The columns that a stretch of time touches, so that even the shortest outage gets one.
+    fn columns(self, start: Point, end: Point) -> Option<RangeInclusive<usize>> {
+        let (start, end) = (start.time.0, end.time.0.max(start.time.0));
+        let is_visible = end >= self.start && start.saturating_sub(self.start) <= self.length;
+        is_visible.then(|| self.column(start)..=self.column(end))
+    }
+}
+
+/// What one column of a lane shows. Where intervals share a column, the greater one wins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Cell {
+    Absent,
+    Up,
+    Stopped,
+    Unknown,
+    Down,
+}
+
+impl Cell {
+    fn glyph(self) -> (&'static str, Style) {
+        match self {
+            Self::Absent => (" ", theme::TEXT),
+            Self::Up => ("━", theme::GOOD),
+            Self::Stopped => ("·", theme::WARNING),
+            Self::Unknown => ("?", theme::DIM),
+            Self::Down => ("×", theme::ERROR),
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Lane {
+    Axis,
+    Leader,
+    /// By its index among the lanes of brokers.
+    Brokers(usize),
+    OutOfSync,
+    Offline,
+    Changes,
+    Cursor,
+}
+
+/// Draws as many lanes as fit, dropping the least important. `cursor` is a time.
+pub(super) fn draw(log: &EventLog, window: Window, cursor: Option<i64>, canvas: &mut Canvas<'_>) {
+    let visible: Vec<(&Interval, RangeInclusive<usize>)> = log
+        .intervals
+        .iter()
+        .filter_map(|interval| Some((interval, window.columns(interval.start, interval.end)?)))
+        .collect();
+    let mut unknown = vec![Cell::Absent; window.columns];
+    visible
+        .iter()
+        .filter(|(interval, _)| interval.kind == IntervalKind::Unknown)
+        .for_each(|(_, columns)| fill(&mut unknown, columns, Cell::Unknown));
+    // Each with the height from which it is shown.
+    let extra = usize::from(cursor.is_some());
+    let upper = [(Lane::Axis, 1), (Lane::Leader, 5 + extra)];
+    let lower = [
+        (Lane::OutOfSync, 6 + extra),
+        (Lane::Offline, 2),
+        (Lane::Changes, 4 + extra),
+        (Lane::Cursor, if cursor.is_some() { 4 } else { usize::MAX }),
+    ];
+    let height = canvas.height();
+    let shown = |lanes: &[(Lane, usize)]| {
+        lanes.iter().filter(|(_, from)| *from <= height).map(|(lane, _)| *lane).collect::<Vec<_>>()
+    };
+    let (upper, lower) = (shown(&upper), shown(&lower));
+    let brokers = broker_lanes(log, &visible, height.saturating_sub(upper.len() + lower.len()), &unknown);
+    let lanes = upper.into_iter().chain((0..brokers.len()).map(Lane::Brokers)).chain(lower);
+    for (line, lane) in lanes.enumerate() {
+        match lane {
+            Lane::Axis => draw_axis(window, line, canvas),
+            Lane::Leader => draw_leaders(&visible, &unknown, line, canvas),
+            Lane::Brokers(index) => {
+                brokers.get(index).into_iter().for_each(|(name, cells)| draw_cells(name, cells, line, canvas))
+            }
+            Lane::OutOfSync => {
+                let mut peaks = vec![0; window.columns];
+                for (interval, columns) in &visible {
+                    if let IntervalKind::OutOfSync { peak } = interval.kind {
+                        fill(&mut peaks, columns, peak);
+                    }
+                }
+                draw_counts("out of sync", &peaks, theme::WARNING, &unknown, line, canvas);
+            }
+            Lane::Offline => {
+                let mut counts = vec![0; window.columns];
+                let ends = log.offline.iter().skip(1).map(|(point, _)| *point).chain(log.range.map(|(_, last)| last));
+                for ((start, count), end) in log.offline.iter().zip(ends) {
+                    window.columns(*start, end).inspect(|columns| fill(&mut counts, columns, *count));
+                }
+                draw_counts("offline", &counts, theme::ERROR, &unknown, line, canvas);
+            }
+            Lane::Changes => {
+                let until = |column: isize| log.times.partition_point(|time| *time <= window.time(column));
+                let counts: Vec<u64> =
+                    (0..window.columns as isize).map(|column| (until(column) - until(column - 1)) as u64).collect();
+                draw_counts("changes", &counts, theme::TEXT, &unknown, line, canvas);
+            }
+            Lane::Cursor => {
+                let time = cursor.unwrap_or_default();
+                let (column, clock) = (window.column(time), format!("{:#}", Clock(Timestamp(time))));
+                let mut pen = canvas.line(line);
+                let fits_right = column + clock.len() + 2 <= window.columns;
+                pen.skip((LABEL + column).saturating_sub(if fits_right { 0 } else { clock.len() + 1 }));
+                pen.write(&if fits_right { format!("▲ {clock}") } else { format!("{clock} ▲") }, theme::ACCENT);
+            }
+        }
+    }
+}
+
+/// Raises some columns to at least `value`.
+fn fill<T: Copy + Ord>(cells: &mut [T], columns: &RangeInclusive<usize>, value: T) {
+    cells.get_mut(columns.clone()).into_iter().flatten().for_each(|cell| *cell = value.max(*cell));
+}
+
+/// At most `room` named lanes. If brokers must share, those that failed come first and alone, as far as possible.
+fn broker_lanes(
+    log: &EventLog,
+    visible: &[(&Interval, RangeInclusive<usize>)],
+    room: usize,
+    unknown: &[Cell],
+) -> Vec<(String, Vec<Cell>)> {
+    if room == 0 {
+        return Vec::new();
+    }
+    let failed = visible.iter().filter_map(|(interval, _)| match interval.kind {
+        IntervalKind::Broker { id, state: BrokerState::Down } if log.brokers.len() > room => Some(id),
+        _ => None,
+    });
+    let failed: Vec<i32> = failed.collect::<BTreeSet<_>>().into_iter().take(room / 2).collect();
+    let others: Vec<i32> = log.brokers.iter().copied().filter(|id| !failed.contains(id)).collect();
+    let groups: Vec<&[i32]> =
+        failed.chunks(1).chain(others.chunks(others.len().div_ceil(room - failed.len()).max(1))).collect();
+    let lane_of: HashMap<i32, usize> =
+        groups.iter().enumerate().flat_map(|(lane, ids)| ids.iter().map(move |id| (*id, lane))).collect();
+    let name = |ids: &[i32]| match ids {
+        [id] => format!("broker {id}"),
+        _ if groups.len() == 1 => "brokers".to_owned(),
+        _ if ids.len() == others.len() => "other brokers".to_owned(),
+        [first, .., last] if *last < 100 => format!("brokers {first}-{last}"),
+        [first, .., last] => format!("{first}-{last}"),
+        [] => String::new(),
+    };
+    let mut lanes: Vec<_> = groups.iter().map(|ids| (name(ids), unknown.to_vec())).collect();
+    for (interval, columns) in visible {
+        if let IntervalKind::Broker { id, state } = interval.kind
+            && let Some((_, cells)) = lane_of.get(&id).and_then(|lane| lanes.get_mut(*lane))
+        {
+            let cell = match state {
+                BrokerState::Up => Cell::Up,
+                BrokerState::ShuttingDown | BrokerState::Stopped | BrokerState::Starting => Cell::Stopped,
+                BrokerState::Down => Cell::Down,
+            };
+            fill(cells, columns, cell);
+        }
+    }
+    lanes
+}
+
+fn draw_cells(name: &str, cells: &[Cell], line: usize, canvas: &mut Canvas<'_>) {
+    let mut pen = canvas.line(line);
+    pen.write_cell(&format!(" {name}"), LABEL, false, theme::TEXT);
+    for run in cells.chunk_by(|a, b| a == b) {
+        let (glyph, style) = run.first().map_or(Cell::Absent, |cell| *cell).glyph();
+        pen.write(&glyph.repeat(run.len()), style);
+    }
+}
+
+fn draw_leaders(
+    visible: &[(&Interval, RangeInclusive<usize>)],
+    unknown: &[Cell],
+    line: usize,
+    canvas: &mut Canvas<'_>,
+) {
+    let mut cells = unknown.to_vec();
+    for (interval, columns) in visible {
+        match interval.kind {
+            IntervalKind::Leader { .. } => fill(&mut cells, columns, Cell::Up),
+            IntervalKind::NoLeader
+                if !unknown.get(columns.clone()).is_some_and(|cells| cells.contains(&Cell::Unknown)) =>
+            {
+                fill(&mut cells, columns, Cell::Down);
+            }
+            _ => {}
+        }
+    }
+    draw_cells("leader", &cells, line, canvas);
+    for (interval, columns) in visible {
+        let IntervalKind::Leader { id: Some(id), .. } = interval.kind else { continue };
+        // The id stands on the line, and hides neither a gap nor the next leader.
+        let (id, first) = (id.to_string(), columns.clone().find(|column| cells.get(*column) == Some(&Cell::Up)));
+        if let Some(first) = first.filter(|first| first + id.len() < *columns.end()) {
+            let mut pen = canvas.line(line);
+            pen.skip(LABEL + first);
+            pen.write(&id, theme::TITLE);
+        }
+    }
+}
+
+/// A lane of bars. The scale is the square root, and any count gets a bar, so that one of thousands still shows.
+fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[Cell], line: usize, canvas: &mut Canvas<'_>) {
+    let greatest = counts.iter().copied().max().unwrap_or(0).max(4);
+    let levels = counts.iter().map(|count| ((*count as f64 / greatest as f64).sqrt() * 8.0).ceil() as u64);
+    let area =
+        Rect { x: canvas.area.x + LABEL as u16, y: canvas.area.y + line as u16, width: counts.len() as u16, height: 1 };
+    canvas.line(line).write(&format!(" {name}"), theme::TEXT);
+    Sparkline::default().data(levels).max(8).style(style).render(area.intersection(canvas.area), canvas.buffer);
+    for (column, _) in
+        unknown.iter().zip(counts).enumerate().filter(|(_, (cell, count))| **cell == Cell::Unknown && **count == 0)
+    {
+        let mut pen = canvas.line(line);
+        pen.skip(LABEL + column);
+        pen.write("?", theme::DIM.fg(ratatui::style::Color::Reset));
+    }
+}
+
+/// Labels at round times, as many as fit.
+fn draw_axis(window: Window, line: usize, canvas: &mut Canvas<'_>) {
+    const STEPS: [i64; 18] =
+        [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400];
+    let least = (window.length / window.columns as i64).saturating_mul(10);
+    let step = STEPS
+        .into_iter()
+        .map(|seconds| seconds * 1000)
+        .find(|step| *step >= least)
+        .unwrap_or((least / DAY).saturating_add(1).saturating_mul(DAY));
+    let start = Clock(Timestamp(window.start)).to_string();
+    canvas.line(line).write(&format!(" {}", start.get(..10).unwrap_or_default()), theme::DIM);
+    let first = window.start.saturating_add((step - window.start.rem_euclid(step)) % step);
+    let ticks = std::iter::successors(Some(first), |time| time.checked_add(step));
+    for time in ticks.take_while(|time| window.contains(*time)) {
+        // `2026-03-02 17:45:10`
+        let part = if time % DAY == 0 && step >= 60_000 {
+            5..10
+        } else if step >= 60_000 {
+            11..16
+        } else {
+            11..19
+        };
+        let label = format!("╷{}", Clock(Timestamp(time)).to_string().get(part).unwrap_or_default());
+        let mut pen = canvas.line(line);
+        pen.skip(LABEL + window.column(time));
+        if label.chars().count() <= pen.left() {
+            pen.write(&label, theme::DIM);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ids::Offset;
+
+    #[test]
+    fn columns_and_times_agree_whatever_the_clock_says() {
+        let point = |time| Point { offset: Offset(0), time: Timestamp(time) };
+        for (first, last) in [(0, 1000), (17, 1_000_003), (i64::MIN, i64::MAX), (0, i64::MAX)] {
+            for zoom in [0, 3] {
+                let window = Window::new((point(first), point(last)), zoom, 500, 100);
+                assert!((0..84).all(|column| window.column(window.time(column)) == column as usize), "{window:?}");
+            }
+        }
+        let backwards = Window::new((point(9), point(3)), 0, 0, 0);
+        assert_eq!((backwards.column(i64::MIN), backwards.column(i64::MAX)), (0, 0));
+    }
+}

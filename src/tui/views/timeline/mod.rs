@@ -1,0 +1,366 @@
+//! The timeline: lanes above, and below them the events, which unfold. One cursor moves through both.
+
+mod brief;
+mod lanes;
+
+pub(super) use brief::{open_latest, open_strip};
+
+use super::grid::{Cells, Column, Grid};
+use super::records::record_at;
+use super::{About, Object, Step, Target, View, arguments, rounded};
+use crate::ids::{Offset, Timestamp};
+use crate::page::{Page, Row, Tone};
+use crate::text::{Clock, Thousands, counted, escape};
+use crate::tui::events::{EventLog, EventRow};
+use crate::tui::keys::Command;
+use crate::tui::layout::Placement;
+use crate::tui::list::List;
+use crate::tui::matcher::Matcher;
+use crate::tui::pen::Canvas;
+use crate::tui::theme::{self, Status};
+use crate::tui::world::World;
+use lanes::{FIXED, LABEL, Window};
+use ratatui::layout::Rect;
+use ratatui::text::{Line, Span};
+use std::collections::HashSet;
+use std::sync::Arc;
+
+/// The narrowest window, in milliseconds.
+const MIN_WINDOW: i64 = 2000;
+/// The most steps of an event that its details list.
+const MAX_STEPS: usize = 200;
+
+#[derive(Debug, Default)]
+struct TimelineView {
+    log: Option<Arc<EventLog>>,
+    /// The indexes of the rows whose folding differs from the default: folded, or unfolded where a filter matches
+    /// something inside.
+    toggled: HashSet<usize>,
+    matcher: Matcher,
+    /// The visible rows by index, each with whether it is unfolded.
+    shown: Vec<(usize, bool)>,
+    list: List,
+    grid: Grid,
+    lines: Vec<Cells>,
+    /// The cursor's time while it is moved along the lanes, and the line that this selected. Otherwise the cursor is
+    /// at the selected event.
+    cursor: Option<(i64, usize)>,
+    zoom: u32,
+    center: i64,
+    width: usize,
+    height: usize,
+    /// The lines of the lanes and the rule below them.
+    lanes_height: usize,
+    /// The offset whose event is to be selected once the events are there.
+    wanted: Option<Offset>,
+    details: Option<(usize, Arc<About>)>,
+}
+
+pub(super) fn open(world: &World) -> Box<dyn View> {
+    let grid = Grid::new(vec![Column::number(""), Column::text("")]);
+    Box::new(TimelineView { grid, wanted: Some(world.here.offset), ..TimelineView::default() })
+}
+
+/// Why there are no events.
+fn why_empty(world: &World) -> &'static str {
+    match &world.events {
+        None => "reading the log …",
+        Some(log) if log.range.is_none() => "A snapshot without a log has no timeline.",
+        Some(_) => "No event in this log.",
+    }
+}
+
+/// The time of day, with the date unless it is that of `today`.
+pub(super) fn event_time(time: Timestamp, today: Option<Timestamp>) -> String {
+    let day = |time: Timestamp| time.0.div_euclid(86_400_000);
+    if today.map(day) == Some(day(time)) { format!("{:#}", Clock(time)) } else { Clock(time).to_string() }
+}
+
+impl TimelineView {
+    fn row(&self, line: usize) -> Option<&EventRow> {
+        self.log.as_ref()?.rows.get(self.shown.get(line)?.0)
+    }
+
+    fn cursor_time(&self) -> Option<i64> {
+        let moved = self.cursor.filter(|(_, line)| *line == self.list.cursor()).map(|(time, _)| time);
+        moved.or_else(|| Some(self.row(self.list.cursor())?.start.time.0))
+    }
+
+    fn window(&self) -> Option<Window> {
+        Some(Window::new(self.log.as_ref()?.range?, self.zoom, self.center, self.width))
+    }
+
+    /// Lists the rows that folding and the filter leave, and stays at the selected one or the last before it.
+    fn list_rows(&mut self) {
+        let Some(log) = &self.log else { return };
+        let selected = self.shown.get(self.list.cursor()).map_or(usize::MAX, |(index, _)| *index);
+        // How many rows before each index match, to tell at once whether a descendant does.
+        let mut hits = vec![0];
+        for row in log.rows.iter().filter(|_| !self.matcher.is_empty()) {
+            hits.push(hits.last().unwrap_or(&0) + usize::from(self.matcher.keeps([&row.summary])));
+        }
+        let has_hit = |from: usize, to: usize| self.matcher.is_empty() || hits.get(from) < hits.get(to);
+        self.shown.clear();
+        // Everything inside a matching event is shown when that is unfolded.
+        let (mut index, mut inside_match) = (0, 0);
+        while let Some(row) = log.rows.get(index) {
+            let matches = index < inside_match || has_hit(index, index + 1);
+            let is_shown = matches || !self.matcher.negated && has_hit(index, row.next);
+            let is_unfolded = is_shown && row.next > index + 1 && matches == self.toggled.contains(&index);
+            self.shown.extend(is_shown.then_some((index, is_unfolded)));
+            inside_match = inside_match.max(if matches { row.next } else { 0 });
+            index = if is_unfolded { index + 1 } else { row.next };
+        }
+        self.list.fit(self.shown.len(), 0);
+        self.list.select(self.shown.partition_point(|(index, _)| *index <= selected).saturating_sub(1));
+    }
+
+    /// Selects the last visible event that passes a test, or else the first.
+    fn select_last(&mut self, test: impl Fn(&EventRow) -> bool) {
+        let is_it = |line: &usize| self.row(*line).is_some_and(|row| row.title.is_some() && test(row));
+        self.list.select((0..self.shown.len()).rfind(is_it).unwrap_or(0));
+    }
+
+    /// Moves the cursor to a column of the lanes, and selects the event that was then the latest.
+    fn move_to(&mut self, column: isize) -> Option<()> {
+        let (first, last) = self.log.as_ref()?.range?;
+        let time = self.window()?.time(column).min(last.time.0).max(first.time.0);
+        self.select_last(|row| row.start.time.0 <= time);
+        self.cursor = Some((time, self.list.cursor()));
+        Some(())
+    }
+
+    fn toggle(&mut self) -> Option<()> {
+        let (log, cursor) = (self.log.as_ref()?, self.list.cursor());
+        // On a row that has nothing inside, fold the event that it belongs to.
+        let index = self.shown.get(cursor)?.0;
+        let mut above = self.shown.get(..=cursor)?.iter().rev().map(|(index, _)| *index);
+        let index = above.find(|above| log.rows.get(*above).is_some_and(|row| row.next > index.max(above + 1)))?;
+        if !self.toggled.remove(&index) {
+            self.toggled.insert(index);
+        }
+        let before = self.shown.len();
+        self.list_rows();
+        self.list.look_ahead(self.shown.len().saturating_sub(before), self.height);
+        Some(())
+    }
+
+    fn cells(&self, line: usize, world: &World) -> Option<Cells> {
+        let (log, (index, is_unfolded), row) = (self.log.as_ref()?, *self.shown.get(line)?, self.row(line)?);
+        let time = row.title.as_ref().map(|_| event_time(row.start.time, log.range.map(|(_, last)| last.time)));
+        let (arrow, text) = match (&row.title, is_unfolded) {
+            (Some(title), true) => ("▾ ", title),
+            _ if row.next > index + 1 => ("▸ ", &row.summary),
+            _ => ("  ", &row.summary),
+        };
+        let text = Line::from_iter([
+            Span::styled("  ".repeat(row.depth) + arrow, theme::DIM),
+            Span::raw(escape(text).into_owned()),
+        ]);
+        // At the moment being shown it has not happened yet.
+        let style = if row.start.offset > world.here.offset { theme::DIM } else { theme::TEXT };
+        Some(Cells {
+            status: row.status,
+            style,
+            cells: vec![Span::styled(time.unwrap_or_default(), theme::DIM).into(), text],
+        })
+    }
+
+    fn describe(&self, index: usize, world: &World) -> Option<About> {
+        let log = self.log.as_ref()?;
+        // An effect is described by its event.
+        let index = log.rows.get(..=index)?.iter().rposition(|row| row.title.is_some())?;
+        let event = log.rows.get(index)?;
+        let (start, end) = (event.start, event.end);
+        let tone = match event.status {
+            Status::Error => Tone::Bad,
+            Status::Warning => Tone::Notice,
+            _ => Tone::Heading,
+        };
+        let mut page = Page::default();
+        page.line(event.title.as_ref()?, tone);
+        let inside = log.rows.get(index + 1..event.next)?.iter().filter(|row| row.depth == event.depth + 1);
+        let (timed, effects): (Vec<_>, Vec<_>) =
+            inside.take(MAX_STEPS).partition(|row| row.title.is_some() && end.since(start) >= 1000);
+        effects.iter().for_each(|row| page.line(format!("• {}", row.summary), None));
+        let steps = timed.iter().map(|row| Row::new(event_time(row.start.time, Some(start.time)), &row.summary));
+        let until = if end.since(start) < 1000 {
+            String::new()
+        } else {
+            format!(" to {}", event_time(end.time, Some(start.time)))
+        };
+        let offsets = if end.offset == start.offset {
+            start.offset.to_string()
+        } else {
+            format!("{} to {}", start.offset, end.offset)
+        };
+        let mut rows: Vec<Row> = steps.collect();
+        rows.push(Row::new("when", format!("{}{until} UTC", Clock(start.time))));
+        rows.push(Row::new("offsets", offsets).leading_to(format!("@{}", start.offset)));
+        rows.extend(event.object.as_ref().map(|object| Row::new("object", object).leading_to(object)));
+        page.rows(rows);
+        let own = world.state.image().log();
+        let record = record_at(own, start.offset)
+            .filter(|at| own.origin(*at).is_some_and(|origin| origin.offset == start.offset));
+        Some(About { title: "Event".to_owned(), path: event.object.clone().unwrap_or_default(), record, page })
+    }
+}
+
+impl View for TimelineView {
+    fn title(&self) -> String {
+        "Timeline".to_owned()
+    }
+
+    fn summary(&self, _: &World) -> Option<String> {
+        let (log, window) = (self.log.as_ref()?, self.window()?);
+        let (first, last) = log.range?;
+        let events = counted(Thousands(log.times.len() as u64), "event", "events");
+        let zoom = if self.zoom > 0 { format!(", zoomed to {}", rounded(window.length())) } else { String::new() };
+        let filter =
+            if self.matcher.is_empty() { String::new() } else { format!(", with {}", escape(self.matcher.text())) };
+        Some(format!("{events} in {}{zoom}{filter}", rounded(last.since(first))))
+    }
+
+    fn height(&self) -> usize {
+        usize::MAX
+    }
+
+    fn placement(&self) -> Placement {
+        Placement::BelowIfTall
+    }
+
+    fn offers(&self) -> &'static [Command] {
+        &[Command::Unfold, Command::Diff, Command::Zoom(true), Command::Zoom(false)]
+    }
+
+    fn open_label(&self) -> &'static str {
+        "go there"
+    }
+
+    fn selected(&self, _: &World) -> Option<Object> {
+        self.details.as_ref().map(|(_, about)| Object::About(about.clone()))
+    }
+
+    fn act(&mut self, command: Command, world: &World, height: usize) -> Step {
+        let event = self.row(self.list.cursor()).map(|row| (row.start.offset, row.end.offset));
+        match (command, self.window().zip(self.cursor_time()), event) {
+            (Command::Open, Some((_, time)), _) if self.cursor.is_some() => {
+                return Step::Go(Target::Time(Timestamp(time)));
+            }
+            (Command::Open, _, Some((_, last))) => return Step::Go(Target::Moment(last)),
+            (Command::Diff, ..) if world.mark.is_some() => return Step::Go(Target::View(super::ViewId::Changes)),
+            (Command::Diff, _, Some((first, last))) => return Step::Go(Target::Changes(first.plus(-1), last)),
+            (Command::Unfold, ..) => drop(self.toggle()),
+            (Command::Left, Some((window, time)), _) => drop(self.move_to(window.column(time) as isize - 1)),
+            (Command::Right, Some((window, time)), _) => drop(self.move_to(window.column(time) as isize + 1)),
+            (Command::Zoom(closer), Some((window, time)), _) => {
+                let deeper = self.zoom + u32::from(window.length() >= 2 * MIN_WINDOW);
+                (self.zoom, self.center) = (if closer { deeper } else { self.zoom.saturating_sub(1) }, time);
+            }
+            _ if self.list.go(command, height) => self.cursor = None,
+            _ => {}
+        }
+        Step::Stay
+    }
+
+    fn click(&mut self, (column, line): (usize, usize), double: bool, world: &World) -> Step {
+        if line < self.lanes_height {
+            column.checked_sub(LABEL).and_then(|column| self.move_to(column as isize));
+        } else if self.list.select_line(line) {
+            self.cursor = None;
+        }
+        if double { self.act(Command::Open, world, 1) } else { Step::Stay }
+    }
+
+    fn update(&mut self, world: &World, (width, height): (usize, usize)) {
+        if self.log.as_ref().map(Arc::as_ptr) != world.events.as_ref().map(Arc::as_ptr) {
+            // Indexes mean nothing in another history. The last event stays the last while the log is followed.
+            let selected = self.row(self.list.cursor()).filter(|_| self.list.cursor() + 1 < self.shown.len());
+            self.wanted = self.wanted.or(selected.map(|row| row.start.offset)).or(Some(world.here.offset));
+            (self.log, self.toggled, self.details, self.shown) =
+                (world.events.clone(), HashSet::new(), None, Vec::new());
+            self.list_rows();
+        }
+        if let Some(offset) = self.wanted.take_if(|_| self.log.is_some()) {
+            self.select_last(|row| row.start.offset <= offset);
+            self.cursor = None;
+        }
+        (self.width, self.height) = (width, height);
+        self.cursor = self.cursor.filter(|(_, line)| *line == self.list.cursor());
+        if let Some((_, time)) = self.window().zip(self.cursor_time()).filter(|(window, time)| !window.contains(*time))
+        {
+            self.center = time;
+        }
+        let lanes =
+            self.log.as_ref().filter(|log| log.range.is_some() && height >= 8).map(|log| FIXED + log.brokers.len() + 1);
+        self.lanes_height = lanes.map_or(0, |lanes| lanes.min(height * 11 / 20));
+        self.list.set_header(self.lanes_height);
+        self.list.fit(self.shown.len(), height);
+        self.lines =
+            (self.list.top()..).take(self.list.page(height)).map_while(|line| self.cells(line, world)).collect();
+        self.grid.measure(&self.lines);
+        let index = self.shown.get(self.list.cursor()).map(|(index, _)| *index);
+        if index != self.details.as_ref().map(|(index, _)| *index) {
+            self.details = index.and_then(|index| Some((index, Arc::new(self.describe(index, world)?))));
+        }
+    }
+
+    fn draw(&self, world: &World, canvas: &mut Canvas<'_>) {
+        let (area, focus) = (canvas.area, canvas.focus);
+        let upper = (self.lanes_height as u16).min(area.height);
+        if let (Some(log), Some(window), 1..) = (&self.log, self.window(), upper) {
+            let lanes = Rect { height: upper - 1, ..area };
+            lanes::draw(log, window, self.cursor_time(), &mut Canvas { buffer: canvas.buffer, area: lanes, focus });
+            let mut pen = canvas.line(usize::from(upper - 1));
+            let legend = " ━ up  · stopped  × down  ? unknown ─";
+            pen.write_right(if pen.left() > 60 { legend } else { "" }, theme::DIM);
+            pen.write(&"─".repeat(pen.left()), theme::DIM);
+        }
+        let mut lower = Canvas {
+            buffer: canvas.buffer,
+            area: Rect { y: area.y + upper, height: area.height - upper, ..area },
+            focus,
+        };
+        match (self.lines.is_empty(), self.matcher.is_empty()) {
+            (false, _) => self.grid.draw(&self.lines, &self.list, &mut lower),
+            (true, true) => Grid::draw_empty(why_empty(world), &mut lower),
+            (true, false) => Grid::draw_empty("no match", &mut lower),
+        }
+    }
+
+    fn list(&self) -> &List {
+        &self.list
+    }
+
+    fn list_mut(&mut self) -> &mut List {
+        &mut self.list
+    }
+
+    fn has_rows(&self) -> bool {
+        self.log.is_some()
+    }
+
+    fn filter(&self) -> Option<&Matcher> {
+        Some(&self.matcher)
+    }
+
+    fn set_filter(&mut self, text: &str, _: &World) {
+        self.matcher = Matcher::new(text);
+        self.toggled.clear();
+        self.list_rows();
+    }
+
+    fn reveal_event(&mut self, offset: Offset, world: &World) {
+        self.set_filter("", world);
+        self.wanted = Some(offset);
+    }
+
+    fn reload(&mut self, _: &World) {
+        // The handle of its record belongs to the old state.
+        self.details = None;
+    }
+
+    fn command_line(&self, _: &World) -> Vec<String> {
+        arguments("history")
+    }
+}
