@@ -33,7 +33,6 @@ pub mod model;
 // Row 8: command logic.
 pub mod activity;
 pub mod audit;
-pub mod compare;
 pub mod diff;
 pub mod history;
 pub mod impact;
@@ -49,14 +48,15 @@ pub mod tree;
 
 // Row 10: what is wrong, why, and what to do.
 pub mod diagnosis;
+pub mod evidence;
+pub mod plan;
+pub mod predict;
 
-// Rows 11 and 12: pages and the overview.
-#[cfg(feature = "cli")]
-mod overview;
+// Row 11: pages.
 #[cfg(feature = "cli")]
 pub mod page;
 
-// Row 13: the only modules that print.
+// Row 12: the only modules that print.
 #[cfg(feature = "cli")]
 pub mod cli;
 #[cfg(feature = "tui")]

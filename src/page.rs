@@ -3,11 +3,18 @@
 //! Texts in it are raw; [`Page::lines`] escapes them.
 
 mod change;
+mod inventory;
+mod nodes;
+mod plan;
 mod problem;
+mod summary;
 mod wrap;
 
 pub use change::{WHO, action_words, event_summary, event_tone, field_rows, mark};
-pub use problem::{about, consequences, steps, test_for};
+pub use nodes::agreement;
+pub use plan::{fix_rows, loss_rows, step_rows};
+pub use problem::{about, consequences, test_for};
+pub use summary::{cluster_label, describe_collisions, not_seen, roles};
 pub use wrap::wrapped;
 
 use crate::problem::Severity;

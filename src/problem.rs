@@ -14,7 +14,7 @@ use crate::ids::{Epoch, NodeId, Offset, Position};
 use crate::text::{named, shell_word};
 use serde::Serialize;
 use std::fmt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 named! {
     /// How serious a problem is.
@@ -28,6 +28,37 @@ named! {
         Warning = "warning",
         /// Bytes or state are wrong or lost.
         Error = "error",
+    }
+}
+
+named! {
+    /// What Kafka does at its next start because of a problem.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+    #[cfg_attr(test, derive(schemars::JsonSchema))]
+    #[serde(rename_all = "kebab-case")]
+    pub enum StartupEffect {
+        /// It does not start.
+        Refuses = "refuses",
+        /// It opens the log and never comes up.
+        Hangs = "hangs",
+        /// It truncates a segment and deletes all later ones.
+        Truncates = "truncates",
+        /// It replaces segments with a swap file.
+        SwapsSegment = "swaps-segment",
+        /// It deletes all segments because a snapshot is ahead of them.
+        DropsLog = "drops-log",
+        /// It creates an empty log because there is none.
+        StartsEmpty = "starts-empty",
+        /// It stops while it loads the snapshot.
+        FailsLoading = "fails-loading",
+        /// It loads an incomplete snapshot as if it were complete.
+        LoadsPartialSnapshot = "loads-partial-snapshot",
+        /// Its Raft reader stops at a batch.
+        FailsReading = "fails-reading",
+        /// A controller stops at a record.
+        FailsAtRecord = "fails-at-record",
+        /// A controller stops, or resigns, after it has loaded the log.
+        FailsAfterLoading = "fails-after-loading",
     }
 }
 
@@ -48,6 +79,12 @@ pub struct Problem {
     pub offered: Vec<Offered>,
     /// A description of what Kafka does about it at startup.
     pub kafka: Option<String>,
+    /// What it does to the start of a node. Readers set it where they know; a diagnosis completes it.
+    pub effect: Option<StartupEffect>,
+    /// A file or directory that has the wrong name, and the path at which Kafka expects it.
+    pub rename: Option<(PathBuf, PathBuf)>,
+    /// Further facts for people, each with a label.
+    pub details: Vec<(String, String)>,
     /// The location and description of the other side of a conflict.
     pub other: Option<(Place, String)>,
     /// For a record at which a controller stops: whether the rest would load without it.
@@ -255,6 +292,9 @@ impl Problem {
             lost: None,
             offered: Vec::new(),
             kafka: None,
+            effect: None,
+            rename: None,
+            details: Vec::new(),
             other: None,
             rest_loads: None,
             because: None,
@@ -292,6 +332,16 @@ impl Problem {
     pub fn kafka(mut self, does: impl Into<String>) -> Self {
         self.kafka = Some(does.into());
         self
+    }
+
+    /// Sets what Kafka does at a start, as a value and as a phrase that completes "Kafka ...".
+    pub fn at_start(self, effect: StartupEffect, does: impl Into<String>) -> Self {
+        Self { effect: Some(effect), ..self.kafka(does) }
+    }
+
+    /// Sets the name that a file or directory should have.
+    pub fn misnamed(self, path: &Path, right: &str) -> Self {
+        Self { rename: Some((path.into(), path.with_file_name(right))), ..self }
     }
 
     /// Sets the damage that caused this problem.

@@ -9,12 +9,14 @@ mod archive;
 mod budget;
 mod files;
 mod growing;
+mod overlay;
 mod piped;
 
 pub use archive::{Archive, Worth};
 pub(crate) use archive::{TOPIC_DATA, too_much};
 pub use budget::{Lease, MemoryBudget};
-pub use files::{Archives, Entry, EntryKind, Files};
+pub use files::{Access, Archives, Entry, EntryKind, Files};
+pub use overlay::Overlay;
 
 use crate::error::{Error, Result};
 use crate::ids::Position;

@@ -17,6 +17,7 @@ mod order;
 pub mod path;
 mod properties;
 mod quoted;
+mod sentence;
 mod shell;
 mod time;
 mod when;
@@ -33,7 +34,17 @@ pub use near::distance;
 pub use order::{decimal_key, java_cmp};
 pub use properties::properties;
 pub use quoted::Quoted;
+pub use sentence::{capital, clause, sentence};
 pub use shell::{escape_sentence, shell_comment, shell_word};
 pub use time::{Clock, JavaTime, NotATime, Rfc3339, Utc, parse_time};
 pub use when::{NoMoment, TypedTime, parse_when};
 pub use width::{PadLeft, PadRight, display_width};
+
+/// Writes a path as a string, also if it is not UTF-8: for `#[serde(serialize_with)]`.
+pub(crate) fn serialize_path<S: serde::Serializer>(path: &std::path::Path, to: S) -> Result<S::Ok, S::Error> {
+    to.collect_str(&path.display())
+}
+
+pub(crate) fn serialize_paths<S: serde::Serializer>(paths: &[std::path::PathBuf], to: S) -> Result<S::Ok, S::Error> {
+    to.collect_seq(paths.iter().map(|path| path.to_string_lossy()))
+}

@@ -1,7 +1,9 @@
 //! One function for each target, with one subject, so that a run is short. What it asserts must hold for any bytes.
 
 use super::cluster;
+use kraftlens::diagnosis::DiagnoseOptions;
 use kraftlens::diff::{Selection, diff};
+use kraftlens::evidence::collect;
 use kraftlens::ids::{Epoch, Offset, Timestamp};
 use kraftlens::image::State;
 use kraftlens::log::writer::{BatchWriter, CheckpointWriter, checkpoint_name, segment_name};
@@ -120,6 +122,17 @@ fn with_files(files: &[(String, Vec<u8>)], act: impl FnOnce(&Path)) {
         let _ = std::fs::create_dir_all(&inside);
         act(&inside);
     });
+}
+
+/// Finds the nodes in a path, diagnoses their clusters and plans the repairs.
+fn assess(path: &Path, options: &Options) {
+    for cluster in collect(&[path.into()], &[], options).clusters {
+        let answer = kraftlens::plan::assess(cluster, &DiagnoseOptions::default(), &()).expect("nothing cancels it");
+        black_box((answer.headline(), answer.next_step()));
+        for step in &answer.plan.steps {
+            black_box(step.describe(&answer.cluster));
+        }
+    }
 }
 
 /// Opens a path and walks the frames of its records.
@@ -440,7 +453,7 @@ pub fn side_files(data: &[u8]) {
         parts(data).into_iter().zip(names).map(|(bytes, name)| (name.to_owned(), bytes.to_vec())).collect();
     files.push(("00000000000000000000.log".into(), Vec::new()));
     with_files(&files, |folder| {
-        let _ = kraftlens::verify::verify(folder, &options(0), &mut |_| ());
+        assess(folder, &options(0));
         let mut problems = Problems::default();
         let _ = log::MetaProperties::read(&folder.join(names[0]), &mut problems);
         let _ = log::PartitionMetadata::read(&folder.join(names[3]), &mut problems);
@@ -522,10 +535,8 @@ pub fn folder(data: &[u8]) {
     let options = options(choice);
     let state = |folder: &Path| Log::open(folder, &options).map(|log| State::read(Arc::new(log)));
     with_files(&files, |folder| match choice >> 5 {
-        0 => drop(kraftlens::verify::verify(folder, &options, &mut |_| ())),
-        1 => drop(kraftlens::verify::prove(folder, &options, usize::MAX, &mut Problems::default())),
-        2 => drop(log::metadata_folders(folder, &options)),
-        3 => drop(state(folder).map(|state| kraftlens::compare::compare(&[state.clone(), state], &options))),
+        0 | 1 | 3 => assess(folder, &options),
+        2 => drop(collect(&[folder.into()], &[], &options)),
         4 => {
             let Ok(state) = state(folder) else { return };
             let same = diff(&state, &state, &Selection::default(), &mut |found| Err(Box::new(found)));
@@ -567,10 +578,9 @@ pub fn archive(data: &[u8]) {
     }
     with_files(&[("archive".into(), bytes)], |folder| {
         let path = folder.join("archive");
-        let options = options(choice);
-        for copy in log::metadata_folders(&path, &options).map(|copies| copies.folders).unwrap_or_default() {
-            assert!(copy.starts_with(&path), "{} is inside", copy.display());
-            drop(Log::open(&copy, &options));
+        let evidence = collect(std::slice::from_ref(&path), &[], &options(choice));
+        for node in evidence.clusters.iter().flat_map(|cluster| &cluster.nodes) {
+            assert!(node.path().starts_with(&path), "{} is inside", node.path().display());
         }
     });
 }

@@ -1,8 +1,6 @@
 //! Problems that were accepted, so that an audit shows only what is new.
 
-use super::Audit;
-use crate::image::State;
-use crate::problem::{Problem, Problems};
+use crate::problem::{Code, Evidence};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -46,48 +44,23 @@ impl Baseline {
     /// How many objects of one problem are accepted by name.
     pub const NAMED: usize = 10_000;
 
-    /// Accepts everything the audits found. They should list up to [`Baseline::NAMED`] objects per problem.
-    pub fn of<'a>(audits: impl IntoIterator<Item = &'a Audit>) -> Self {
-        let mut all = Self::default();
-        for audit in audits {
-            all.add(audit);
+    /// Accepts the objects that violate a rule. If only some are listed, accepts any objects up to their count.
+    pub fn add_objects(&mut self, code: Code, evidence: &Evidence) {
+        let accepted = self.0.entry(code.to_string()).or_default();
+        if evidence.count > evidence.objects.len() as u64 {
+            accepted.up_to = accepted.up_to.max(Some(evidence.count));
         }
-        all
+        accepted.objects.extend(evidence.objects.iter().map(|object| object.path.clone()));
     }
 
-    fn add(&mut self, audit: &Audit) {
-        for problem in audit.read.kept() {
-            let accepted = self.0.entry(problem.code.to_string()).or_default();
-            accepted.objects.insert(spot(problem, &audit.state));
-        }
-        for (code, _, count) in audit.read.counts() {
-            let accepted = self.0.entry(code.to_string()).or_default();
-            if count > Problems::KEPT {
-                accepted.up_to = accepted.up_to.max(Some(count));
-            }
-        }
-        for problem in &audit.ruled {
-            let Some(evidence) = &problem.evidence else {
-                continue;
-            };
-            let accepted = self.0.entry(problem.code.to_string()).or_default();
-            if evidence.count > evidence.objects.len() as u64 {
-                accepted.up_to = accepted.up_to.max(Some(evidence.count));
-            }
-            let paths = evidence.objects.iter().map(|object| object.path.clone());
-            accepted.objects.extend(paths);
-        }
+    /// Accepts a problem that is not about objects, by a key that identifies it.
+    pub fn add(&mut self, code: Code, key: String) {
+        self.0.entry(code.to_string()).or_default().objects.insert(key);
     }
 
-    /// Also accepts a problem between copies. These all have one code and place, so the summary identifies it.
-    pub fn with_between(mut self, problem: &Problem) -> Self {
-        self.0.entry(problem.code.to_string()).or_default().objects.insert(problem.summary.clone());
-        self
-    }
-
-    /// Whether a problem between copies is accepted.
-    pub fn has_between(&self, problem: &Problem) -> bool {
-        self.of_code(problem.code.as_str()).is_some_and(|accepted| accepted.objects.contains(&problem.summary))
+    /// Whether a problem was accepted with [`Baseline::add`].
+    pub fn contains(&self, code: Code, key: &str) -> bool {
+        self.of_code(code.as_str()).is_some_and(|accepted| accepted.objects.contains(key))
     }
 
     /// Parses the JSON written by [`Baseline::to_json`].
@@ -113,38 +86,5 @@ impl Baseline {
 
     pub(super) fn of_code(&self, id: &str) -> Option<&Accepted> {
         self.0.get(id)
-    }
-
-    /// Removes the accepted read problems and returns their number.
-    pub(super) fn take_from(&self, problems: &mut Problems, state: &State) -> u64 {
-        if self.0.is_empty() {
-            return 0;
-        }
-        let total = |problems: &Problems| problems.counts().map(|c| c.2).fold(0, u64::saturating_add);
-        let before = total(problems);
-        let counts: Vec<_> = problems.counts().collect();
-        for (id, accepted) in &self.0 {
-            let of_code = counts.iter().filter(|(code, ..)| code.as_str() == id);
-            let count = of_code.map(|c| c.2).fold(0, u64::saturating_add);
-            let all = accepted.up_to.is_some_and(|up_to| count <= up_to);
-            if all {
-                problems.retain_codes(|code| code.as_str() != id);
-            }
-            let is_known =
-                |problem: &Problem| problem.code.as_str() == id && accepted.objects.contains(&spot(problem, state));
-            problems.retain(|problem| !is_known(problem));
-        }
-        before.saturating_sub(total(problems))
-    }
-}
-
-/// The location of a read problem, without the directory so that it matches on other machines. The same damage on
-/// another node is a new problem.
-fn spot(problem: &Problem, state: &State) -> String {
-    let mut place = problem.place.clone();
-    place.file = place.file.and_then(|file| Some(std::path::Path::new(file.file_name()?).into()));
-    match state.image().log().side_files().meta_properties.as_ref().and_then(|identity| identity.node_id) {
-        Some(node) if problem.code.is_damage() => format!("node {node}, {place}"),
-        _ => place.to_string(),
     }
 }

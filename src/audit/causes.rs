@@ -15,6 +15,11 @@ const SYMPTOMS: [(ConsequenceKind, Code); 4] = [
     (ConsequenceKind::LeaderDown, Code::UNAVAILABLE_PARTITION),
 ];
 
+/// The code under which a consequence is reported if it has no known cause.
+pub fn symptom_code(kind: ConsequenceKind) -> Option<Code> {
+    SYMPTOMS.iter().find(|(own, _)| *own == kind).map(|(_, code)| *code)
+}
+
 impl Consequence {
     /// The rule that would report these partitions if they had no known cause.
     pub fn code(&self) -> Option<Code> {
@@ -110,13 +115,6 @@ fn has_all_of(_: &Context<'_>, effect: &Problem, cause: &Problem) -> bool {
     let (Some(cause), Some(effect)) = (&cause.evidence, &effect.evidence) else { return false };
     effect.count <= cause.count
         && effect.objects.iter().all(|object| cause.objects.iter().any(|other| other.path == object.path))
-}
-
-/// Attributes `unregistered-broker` problems to the snapshot that lacks the brokers.
-pub(super) fn lacks_broker(all: &mut [Problem], snapshot: &Problem) {
-    for problem in all.iter_mut().filter(|problem| problem.code == Code::UNREGISTERED_BROKER) {
-        follows(problem, snapshot.place.clone(), snapshot.summary.clone());
-    }
 }
 
 /// Whether all of these partitions are led by brokers that have just registered again, as Kafka 3.x allows.

@@ -16,8 +16,8 @@ use crate::kafka::secrets::{REDACTED, is_secret_static_config};
 use crate::kafka::tools::AdminCommand;
 use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
-use crate::preflight::{Cluster, Given};
-use crate::problem::{Code, Command, Problem, Problems};
+use crate::preflight::{Cluster, Given, VoterSource};
+use crate::problem::{Code, Command, Problem};
 use crate::source::RecordRef;
 use crate::text::Utc;
 use std::collections::{BTreeMap, BTreeSet};
@@ -63,12 +63,13 @@ impl Parameters {
         (self.only.is_empty() || self.only.contains(id)) && !self.ignored.contains(id)
     }
 
-    /// Filters read problems by code and baseline. Returns the rest, and the number that the baseline accepted.
-    pub(super) fn accept(&self, read: &Problems, state: &State) -> (Problems, u64) {
-        let mut left = read.clone();
-        left.retain_codes(|code| self.wants(code));
-        let accepted = self.baseline.take_from(&mut left, state);
-        (left, accepted)
+    /// Sets the node's own configuration, and takes the static voters from it unless they were given.
+    pub fn use_config(&mut self, config: Option<ServerProperties>) {
+        if let Some(config) = config.as_ref().filter(|_| self.given.voters.is_none()) {
+            self.given.voters =
+                config.static_voters().ok().map(|ids| (ids, VoterSource::Config(Arc::clone(&config.path))));
+        }
+        self.properties = config;
     }
 }
 

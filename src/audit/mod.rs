@@ -13,7 +13,6 @@ mod causes;
 mod context;
 mod fixes;
 mod hits;
-mod look;
 mod marks;
 mod partitions;
 mod past;
@@ -25,9 +24,9 @@ pub use crate::image::Standing;
 pub use acls::{Acl, Acls};
 pub use baseline::{Baseline, NotABaseline};
 pub use brokers::{Brokers, Directory};
+pub use causes::symptom_code;
 pub use context::{Context, Parameters};
 pub use hits::Violations;
-pub use look::{Effort, look};
 pub use marks::{Marking, Marks};
 pub use partitions::{Case, Lacks, Placement, Placements, Shortage};
 pub use past::{Befallen, PastOfPartitions};
@@ -39,7 +38,7 @@ use crate::activity::Shutdown;
 use crate::ids::{NodeId, Timestamp, Uuid};
 use crate::image::{Change, Hears, Observer, Pass, Progress, State};
 use crate::log::{Base, Log};
-use crate::problem::{Code, ConsequenceKind, Count, Fix, Problem, Problems, RuleCode, Severity};
+use crate::problem::{Code, ConsequenceKind, Fix, Problem, Problems, RuleCode, Severity};
 use crate::source::RecordRef;
 use crate::verify::check_epochs;
 use std::sync::Arc;
@@ -114,66 +113,25 @@ pub trait Watcher {
     fn finish(self: Box<Self>, context: &Context<'_>, hits: &mut Violations<'_>);
 }
 
-/// A state and its problems. Both problem lists are already filtered by code and baseline.
+/// A state and its problems. Both lists are filtered by code, and that of the rules also by the baseline.
 #[derive(Debug)]
 pub struct Audit {
     pub state: State,
-    /// The state as a node would load it, if `state` was replayed from an earlier snapshot or from the log alone.
-    pub start: Option<State>,
     /// The cluster-wide shutdown at the end of the log, and the state without its records, on which the rules run.
     pub shutdown: Option<(Shutdown, State)>,
     /// Problems found while reading: damage, and records that cannot be decoded or applied.
     pub read: Problems,
     /// Problems found by rules, at most one per rule.
     pub ruled: Vec<Problem>,
-    /// How many read problems and rule violations the baseline accepted.
+    /// How many rule violations the baseline accepted.
     pub accepted: u64,
-    /// Whether all rules ran, and no filter or baseline suppressed anything.
-    pub is_ruled: bool,
-    /// The loaded and total topic counts, if a node would start from an incomplete snapshot and miss topics.
-    pub loads: Option<(usize, usize)>,
 }
 
 impl Audit {
-    /// Wraps a state without running any rules.
-    pub fn unruled(state: State) -> Self {
-        Self {
-            read: state.problems().clone(),
-            state,
-            start: None,
-            shutdown: None,
-            ruled: Vec::new(),
-            accepted: 0,
-            is_ruled: false,
-            loads: None,
-        }
-    }
-
-    /// The state built from the files that a node starts from.
-    pub fn shown(&self) -> &State {
-        self.start.as_ref().unwrap_or(&self.state)
-    }
-
     /// The state that determines cluster health. After a shutdown, this is the latest state with brokers and partitions
     /// as they were before the shutdown.
     pub fn judged(&self) -> &State {
         self.shutdown.as_ref().map_or(&self.state, |(_, before)| before)
-    }
-
-    /// Adds the new problems found by another read of the same files.
-    pub fn add(&mut self, problems: Problems, parameters: &Parameters) {
-        let new = problems.beyond(self.state.problems());
-        let (wanted, accepted) = parameters.accept(&new, &self.state);
-        self.read.extend(wanted);
-        self.accepted = self.accepted.saturating_add(accepted);
-        self.state.add_problems(new);
-    }
-
-    /// Adds problems found outside the log, filtered by `parameters`.
-    pub fn add_beside(&mut self, problems: &Problems, parameters: &Parameters) {
-        let (wanted, accepted) = parameters.accept(problems, &self.state);
-        self.read.extend(wanted);
-        self.accepted = self.accepted.saturating_add(accepted);
     }
 
     /// All retained problems, most severe first. Within a severity, read problems come first because they may cause the
@@ -184,18 +142,6 @@ impl Audit {
         all
     }
 
-    /// How many problems there are of each kind, kept or not.
-    pub fn counts(&self) -> Vec<Count> {
-        let ruled = self.ruled.iter().map(|rule| Count { code: rule.code, severity: rule.severity, count: 1 });
-        self.read.all_counts().into_iter().chain(ruled).collect()
-    }
-
-    /// How many problems there are of a severity, kept or not.
-    pub fn count(&self, severity: Severity) -> u64 {
-        let ruled = self.ruled.iter().filter(|f| f.severity == severity).count();
-        self.read.count(severity).saturating_add(ruled as u64)
-    }
-
     /// The highest severity of any problem.
     pub fn worst(&self) -> Option<Severity> {
         let ruled = self.ruled.iter().map(|f| f.severity).max();
@@ -203,12 +149,10 @@ impl Audit {
     }
 }
 
-/// Whether a problem concerns this copy (its files or disk) rather than the cluster. Excludes removed voters, which the
-/// comparison of copies reports.
-pub fn is_of_copy(problem: &Problem) -> bool {
-    let is_own = |(rule, _): &(&Rule, bool)| rule.code() == problem.code;
-    !matches!(problem.code, Code::Rule(_))
-        || problem.code != Code::REMOVED_CONTROLLER && rules::OF_LOG_DIRS.iter().any(is_own)
+/// Whether a rule is about one node, its disks or its configuration, rather than about the cluster.
+pub fn is_about_node(code: Code) -> bool {
+    let of_log_dirs = rules::OF_LOG_DIRS.iter().map(|(rule, _)| *rule);
+    of_log_dirs.chain([rules::OF_CONFIG]).any(|rule| Code::Rule(rule.code) == code)
 }
 
 /// Every code: those of the rules, then those of the files.
@@ -261,6 +205,15 @@ pub fn of_log_dir(state: &State, own: (NodeId, Option<Uuid>), has_metadata: bool
         hits.problem()
     });
     problems.collect()
+}
+
+/// Runs the rule about a node's `server.properties`, without a pass over the partitions.
+pub fn check_config(state: &State, parameters: &Parameters) -> Option<Problem> {
+    let Check::State(check) = rules::OF_CONFIG.check else { return None };
+    let context = Context::of(state, parameters);
+    let mut hits = context.hits(rules::OF_CONFIG);
+    check(&context, &mut hits);
+    hits.problem()
 }
 
 /// Like [`audit`], but reports progress. Returns `None` if `progress` cancels.
@@ -358,17 +311,9 @@ impl<'a> Reading<'a> {
             None => (&state, state.image().provenance().time),
         };
         let (ruled, accepted) = judge((judged, now), watchers, wanted, parameters);
-        let (read, passed) = parameters.accept(state.problems(), &state);
-        Audit {
-            state,
-            start: None,
-            shutdown: self.shutdown,
-            read,
-            ruled,
-            accepted: accepted.saturating_add(passed),
-            is_ruled: parameters.only.is_empty() && parameters.ignored.is_empty() && accepted == 0 && passed == 0,
-            loads: None,
-        }
+        let mut read = state.problems().clone();
+        read.retain_codes(|code| parameters.wants(code));
+        Audit { state, shutdown: self.shutdown, read, ruled, accepted }
     }
 }
 

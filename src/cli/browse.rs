@@ -1,14 +1,14 @@
 //! `kraftlens PATH`: the browser on a terminal, else what `info` says.
 
+use super::check;
 use super::common::Common;
 use super::console::Console;
-use super::info;
 use super::outcome::Answer;
 use std::path::PathBuf;
 
 /// Runs the browser, or `info` if there is no terminal.
 #[cfg(feature = "tui")]
-pub(super) fn run(path: PathBuf, common: &Common, console: &mut Console<'_>) -> Answer {
+pub(super) fn run(paths: Vec<PathBuf>, common: &Common, console: &mut Console<'_>) -> Answer {
     use super::outcome::{Failure, Outcome};
     use crate::source::STDIN;
     use crate::tui;
@@ -16,10 +16,10 @@ pub(super) fn run(path: PathBuf, common: &Common, console: &mut Console<'_>) -> 
 
     let dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
     // With the files on stdin, keys come from the terminal itself, as in less.
-    let has_keys =
-        std::io::stdin().is_terminal() || path.as_os_str() == STDIN && std::fs::File::open("/dev/tty").is_ok();
+    let has_keys = std::io::stdin().is_terminal()
+        || paths.iter().any(|path| path.as_os_str() == STDIN) && std::fs::File::open("/dev/tty").is_ok();
     if dumb || !console.terminal || !has_keys {
-        return info::run(&info::InfoArgs::of(path), common, console);
+        return check::info(&check::InfoArgs::new(paths), common, console);
     }
     let options = tui::Options {
         secrets: common.secrets(),
@@ -27,7 +27,7 @@ pub(super) fn run(path: PathBuf, common: &Common, console: &mut Console<'_>) -> 
         reading: common.options(),
         flags: common.reading_flags(),
     };
-    match tui::run(vec![path], options) {
+    match tui::run(paths, options) {
         // The browser has already shown the problems.
         Ok(left) => {
             for text in left.copied {
@@ -52,6 +52,6 @@ pub(super) fn run(path: PathBuf, common: &Common, console: &mut Console<'_>) -> 
 
 /// Runs `info`: this build has no browser.
 #[cfg(not(feature = "tui"))]
-pub(super) fn run(path: PathBuf, common: &Common, console: &mut Console<'_>) -> Answer {
-    info::run(&info::InfoArgs::of(path), common, console)
+pub(super) fn run(paths: Vec<PathBuf>, common: &Common, console: &mut Console<'_>) -> Answer {
+    check::info(&check::InfoArgs::new(paths), common, console)
 }

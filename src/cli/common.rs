@@ -2,11 +2,11 @@
 
 use super::copies;
 use super::incomplete::Warnings;
-use super::unread::closed_words;
+use super::outcome::describe_denied;
 use super::when::{When, when};
 use crate::error::{Error, ErrorKind, Place, Result};
 use crate::image::State;
-use crate::log::{Base, Log, Moment, Options, Trust, metadata_folders};
+use crate::log::{Base, Log, Moment, Options, Trust};
 use crate::problem::Problems;
 use crate::schema::{Given, Schemas, Skipped};
 use crate::source::{Archives, Opening};
@@ -164,6 +164,7 @@ impl Common {
             schemas: self.schemas.clone(),
             assume_compatible: self.assume_compatible,
             follow: false,
+            overlay: None,
         }
     }
 
@@ -200,7 +201,7 @@ impl Common {
     /// Opens a log. If the path has several copies that agree, opens the newest intact one.
     pub(crate) fn open_from(&self, path: &Path, base: Base) -> Result<Arc<Log>> {
         match self.open_only(path, base) {
-            Err(error) if matches!(error.kind(), ErrorKind::SeveralMetadata { .. }) => {
+            Err(error) if matches!(error.kind(), ErrorKind::SeveralMetadata { .. } | ErrorKind::NoMetadata) => {
                 self.open_only(&self.chosen(path)?, base)
             }
             result => result,
@@ -209,8 +210,14 @@ impl Common {
 
     /// Resolves a path with several copies to the chosen one.
     pub(crate) fn one(&self, path: &Path) -> Result<PathBuf> {
-        match metadata_folders(path, &self.options()) {
-            Ok(found) if found.folders.len() > 1 => self.chosen(path),
+        let found = self.options().storage(path).and_then(|files| crate::log::discover(&files, path));
+        match found {
+            Ok(found)
+                if found.metadata_dirs.len() > 1
+                    || found.metadata_dirs.is_empty() && found.files.len() + found.archives.len() > 0 =>
+            {
+                self.chosen(path)
+            }
             // Any error is reported when the path is opened.
             _ => Ok(path.to_owned()),
         }
@@ -222,7 +229,7 @@ impl Common {
         if let Some(chosen) = known(&self.chosen) {
             return Ok(chosen);
         }
-        let chosen = copies::choose(path, self)?;
+        let chosen = copies::choose(&[path.to_owned()], self)?;
         let mut all = self.chosen.lock().unwrap_or_else(PoisonError::into_inner);
         all.insert(path.to_owned(), chosen.clone());
         Ok(chosen)
@@ -233,7 +240,7 @@ impl Common {
         let options = Options { base, ..self.options() };
         let log = Log::open(path, &options)?;
         self.check_reached(&log)?;
-        let closed = closed_words(log.closed());
+        let closed = describe_denied(log.closed());
         for words in log.trust_words().into_iter().chain(log.deleted_files_note()).chain(closed) {
             self.note(words);
         }

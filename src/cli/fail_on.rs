@@ -1,6 +1,6 @@
 //! `--fail-on`: which problems cause exit status 1.
 
-use crate::problem::{Problems, Severity};
+use crate::problem::Severity;
 use clap::ValueEnum;
 
 /// The least severity that counts.
@@ -26,10 +26,5 @@ impl FailOn {
             Self::Never => return false,
         };
         severity >= least
-    }
-
-    /// Whether any of the problems counts.
-    pub(crate) fn any(self, problems: &Problems) -> bool {
-        problems.worst().is_some_and(|worst| self.counts(worst))
     }
 }

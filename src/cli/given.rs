@@ -20,9 +20,9 @@ pub(crate) struct GivenArgs {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Voters(Vec<i32>);
+pub(crate) struct Voters(pub(crate) Vec<i32>);
 
-fn voters(text: &str) -> std::result::Result<Voters, String> {
+pub(crate) fn voters(text: &str) -> std::result::Result<Voters, String> {
     if text == "none" {
         return Ok(Voters(Vec::new()));
     }

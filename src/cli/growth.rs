@@ -2,10 +2,10 @@
 
 use super::common::Common;
 use super::console::{Console, Tone};
+use super::growth_report::{FlappingReport, GrowthReport};
 use super::json;
 use super::outcome::{Answer, Outcome};
 use super::sheet::Csv;
-use crate::overview::{FlappingReport, GrowthReport};
 use crate::page::{Page, Row};
 use crate::record::NoOpRecord;
 use crate::text::{ByteSize, Span, Thousands, Utc, counted};

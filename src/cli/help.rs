@@ -17,7 +17,7 @@ pub(crate) struct HelpArgs {
 /// The commands, as people look for them.
 const GROUPS: [(&str, &[&str]); 3] = [
     ("Look", &["info", "list", "records", "history", "ls", "cat", "find", "tree", "shell"]),
-    ("Judge", &["audit", "compare", "preflight", "diff", "whatif", "growth", "explain", "verify", "disks"]),
+    ("Judge", &["audit", "compare", "preflight", "diff", "whatif", "growth", "explain", "verify"]),
     ("More", &["completions", "help"]),
 ];
 
@@ -53,8 +53,8 @@ The exit status means the same for every command:
   2  could not do it: wrong usage, unreadable input, no such object
 
 --fail-on is the lowest severity that counts: error, warning, info or never.
-The default is warning for audit, verify and disks. Without it, info gives 1
-only if files are damaged or a node cannot start safely.
+The default is warning for audit, verify and compare, and never for info. Like
+info, the other commands that only look give 0 whenever they have an answer.
 
 --strict gives 2 as soon as any data is damaged or unknown. A command that would
 say \"equal\" or \"yes\" also gives 2 when such data may hide the opposite.

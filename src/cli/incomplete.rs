@@ -1,7 +1,7 @@
 //! The warning that precedes any answer from a state with unknown records.
 
+pub(crate) use crate::evidence::Incomplete;
 use crate::image::State;
-pub(crate) use crate::overview::Incomplete;
 use crate::text::Escaped;
 use std::io::{self, Write};
 use std::sync::{Arc, Mutex, PoisonError};

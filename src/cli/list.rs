@@ -136,7 +136,11 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
         Err(wrong) => return wrong.print_error(console),
     };
     let files = node_files(&args.server_properties)?;
-    let state = common.keep(common.read(&args.path)?);
+    let (state, unlisted) = match kind {
+        Kind::Problem => super::check::state_with_problems(&args.path, &files, common)?,
+        _ => (common.read(&args.path)?, 0),
+    };
+    let state = common.keep(state);
     let table = Table::from_derived(Derived::with_files(&state, &files), *kind, common.secrets() == Secrets::Revealed);
     let rows = print(&table, query, &asked, args, console)?;
     if let (Query::Acls(resource, name), ListFormat::Text) = (query, args.format) {
@@ -147,14 +151,8 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
     let is_down = !brokers.is_empty() && brokers.values().all(|broker| broker.fenced);
     let asks_offline = args.filters.iter().any(|filter| filter.contains("offline"));
     let note = match kind {
-        Kind::Problem if rows > 0 => {
-            report_more_problems(state.problems(), console);
-            return Ok(Outcome::of(state.problems()));
-        }
-        Kind::Problem if state.problems().kept().is_empty() => {
-            let read = state.image().log().path().display();
-            let command = common.hint(&["audit", &args.path.to_string_lossy()]);
-            format!("nothing is wrong with the files of {read}; `{command}` checks the cluster")
+        Kind::Problem if unlisted > 0 => {
+            format!("{} more problems with the same codes are not listed", Thousands(unlisted))
         }
         Kind::Topic | Kind::Partition if is_down && asks_offline => {
             "all brokers are down, as after a shutdown, so every partition is offline; --at last-healthy shows an \
@@ -359,15 +357,6 @@ fn is_alike(one: Option<&Origin>, other: Option<&Origin>) -> bool {
         (a.in_checkpoint, a.offset, a.epoch, a.time) == (true, b.offset, b.epoch, b.time)
             && Arc::ptr_eq(&a.file, &b.file)
     })
-}
-
-fn report_more_problems(problems: &crate::problem::Problems, console: &mut Console<'_>) {
-    let all = problems.counts().fold(0u64, |sum, (_, _, n)| sum.saturating_add(n));
-    let more = all.saturating_sub(problems.kept().len() as u64);
-    if more > 0 {
-        let more = Thousands(more);
-        let _ = writeln!(console.err, "kraftlens: {more} more problems with the same codes are not listed");
-    }
 }
 
 /// `list --help`, and `list KIND --help`.

@@ -6,7 +6,7 @@ use clap::Command;
 use std::path::Path;
 
 /// Commands that take several paths, so that a second one is no mistake.
-const OF_SEVERAL: &[&str] = &["audit", "compare", "diff", "disks"];
+const OF_SEVERAL: &[&str] = &["audit", "compare", "diff", "info", "verify"];
 
 /// A hint, for arguments without the program's own name.
 pub(super) fn hint(all: &Command, args: &[String]) -> Option<String> {

@@ -5,27 +5,25 @@
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
-mod audit;
 mod browse;
 mod cat;
+mod check;
 mod common;
-mod compare;
 mod completions;
 mod console;
 mod copies;
 mod diff;
-mod disks;
 mod explain;
 mod fail_on;
 mod find;
 mod follow;
 mod given;
 mod growth;
+mod growth_report;
 mod help;
 mod history;
 mod impact;
 mod incomplete;
-mod info;
 mod json;
 mod kept;
 mod layout;
@@ -49,8 +47,6 @@ mod shell;
 mod signal;
 mod suggest;
 mod tree;
-mod unread;
-mod verify;
 mod when;
 
 use crate::error::{Error, ErrorKind};
@@ -77,8 +73,9 @@ use when::When;
     long_version = LONG_VERSION,
     arg_required_else_help = true,
     disable_help_subcommand = true,
+    subcommand_precedence_over_arg = true,
     max_term_width = 80,
-    override_usage = "kraftlens [OPTIONS] PATH\n       kraftlens COMMAND [OPTIONS] ..."
+    override_usage = "kraftlens [OPTIONS] PATH...\n       kraftlens COMMAND [OPTIONS] ..."
 )]
 struct Cli {
     #[command(subcommand)]
@@ -86,7 +83,7 @@ struct Cli {
 
     /// What to browse; without a terminal the same as `info PATH`
     #[arg(value_name = "PATH")]
-    path: Option<PathBuf>,
+    path: Vec<PathBuf>,
 
     #[command(flatten)]
     at: At,
@@ -105,7 +102,7 @@ const LONG_VERSION: &str = concat!(
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    Info(info::InfoArgs),
+    Info(check::InfoArgs),
     List(list::ListArgs),
     Records(records::RecordsArgs),
     History(history::HistoryArgs),
@@ -114,15 +111,14 @@ enum Command {
     Find(find::FindArgs),
     Tree(tree::TreeArgs),
     Shell(shell::ShellArgs),
-    Audit(audit::AuditArgs),
-    Compare(compare::CompareArgs),
+    Audit(check::AuditArgs),
+    Compare(check::CompareArgs),
     Preflight(preflight::PreflightArgs),
     Diff(diff::DiffArgs),
     Whatif(impact::WhatifArgs),
     Growth(growth::GrowthArgs),
     Explain(explain::ExplainArgs),
-    Verify(verify::VerifyArgs),
-    Disks(disks::DisksArgs),
+    Verify(check::VerifyArgs),
     Completions(completions::CompletionsArgs),
     Help(help::HelpArgs),
     #[command(hide = true)]
@@ -151,7 +147,6 @@ impl Command {
             | Self::Verify(_)
             | Self::Compare(_)
             | Self::Diff(_)
-            | Self::Disks(_)
             | Self::Completions(_)
             | Self::Help(_)
             | Self::Complete(_)
@@ -331,12 +326,12 @@ fn prompt_command() -> clap::Command {
     })
 }
 
-fn answer(command: Option<Command>, path: Option<PathBuf>, common: &Common, console: &mut Console<'_>) -> Answer {
-    match (command, path) {
+fn answer(command: Option<Command>, paths: Vec<PathBuf>, common: &Common, console: &mut Console<'_>) -> Answer {
+    match (command, paths.first()) {
         (Some(_), Some(path)) => {
             Err(outcome::usage(format!("PATH goes after the command, but {} comes before it", path.display())))
         }
-        (Some(Command::Info(args)), None) => info::run(&args, common, console),
+        (Some(Command::Info(args)), None) => check::info(&args, common, console),
         (Some(Command::Ls(args)), None) => ls::run(&args, common, console),
         (Some(Command::Cat(args)), None) => cat::run(&args, common, console),
         (Some(Command::Find(args)), None) => find::run(&args, common, console),
@@ -345,12 +340,11 @@ fn answer(command: Option<Command>, path: Option<PathBuf>, common: &Common, cons
         (Some(Command::Records(args)), None) => records::run(&args, common, console),
         (Some(Command::History(args)), None) => history::run(&args, common, console),
         (Some(Command::List(args)), None) => list::run(&args, common, console),
-        (Some(Command::Verify(args)), None) => verify::run(&args, common, console),
-        (Some(Command::Compare(args)), None) => compare::run(&args, common, console),
-        (Some(Command::Audit(args)), None) => audit::run(&args, common, console),
+        (Some(Command::Verify(args)), None) => check::verify(&args, common, console),
+        (Some(Command::Compare(args)), None) => check::compare(&args, common, console),
+        (Some(Command::Audit(args)), None) => check::audit(&args, common, console),
         (Some(Command::Preflight(args)), None) => preflight::run(&args, common, console),
         (Some(Command::Diff(args)), None) => diff::run(&args, common, console),
-        (Some(Command::Disks(args)), None) => disks::run(&args, common, console),
         (Some(Command::Whatif(args)), None) => impact::run(&args, common, console),
         (Some(Command::Growth(args)), None) => growth::run(&args, common, console),
         (Some(Command::Explain(args)), None) => explain::run(&args, console),
@@ -358,7 +352,7 @@ fn answer(command: Option<Command>, path: Option<PathBuf>, common: &Common, cons
         (Some(Command::Help(args)), None) => help::run(&args, console),
         (Some(Command::Complete(args)), None) => completions::complete(&args, common, console),
         (Some(Command::Pages(args)), None) => completions::pages(&args),
-        (None, Some(path)) => browse::run(path, common, console),
+        (None, Some(_)) => browse::run(paths, common, console),
         (None, None) => {
             console.err.write_all(help::program().as_bytes())?;
             Ok(Outcome::failed())

@@ -3,7 +3,6 @@
 use super::common::Common;
 use super::console::Console;
 use super::pipe;
-use super::unread::closed_words;
 use crate::error::{Denied, Error, ErrorKind, Place};
 use crate::problem::{Problem, Problems, Severity};
 use crate::text::{Escaped, Thousands, shell_word};
@@ -11,7 +10,7 @@ use std::io::{self, Write};
 use std::path::Path;
 
 pub(crate) const ANSWERED: u8 = 0;
-/// Damaged data or a negative answer, such as a difference or a refusal.
+/// A negative answer, such as a difference or a refusal.
 const FOUND: u8 = 1;
 /// Wrong usage, unreadable input, an object that is not there, `--strict`.
 pub(crate) const CANNOT: u8 = 2;
@@ -25,16 +24,18 @@ pub(crate) struct Outcome {
     pub(crate) failed: bool,
     /// Whether the answer is negative (a difference, a problem, a refusal), which gives exit status 1.
     pub(crate) negative: bool,
-    /// Whether the output already reports the damage, so that a terminal needs no extra line on stderr.
-    pub(crate) is_told: bool,
-    /// Whether the command has accounted for the damage in `negative`.
-    pub(crate) is_judged: bool,
 }
 
 impl Outcome {
     /// Answered in full, from bytes with these problems.
     pub(crate) fn of(problems: &Problems) -> Self {
         Self { problems: problems.clone(), ..Self::default() }
+    }
+
+    /// The verdict of a check on a state with these problems. A positive one does not count if data is unreadable.
+    pub(crate) fn verdict(problems: &Problems, negative: bool) -> Self {
+        let is_damaged = problems.counts().any(|(code, severity, _)| severity == Severity::Error && code.is_damage());
+        Self { negative, failed: is_damaged && !negative, ..Self::of(problems) }
     }
 
     /// Not answered.
@@ -85,7 +86,7 @@ pub(crate) fn finish(answer: Answer, command: &str, common: &Common, console: &m
     print_notes(common, console.err);
     let answer = answer.and_then(|outcome| Ok(flushed.map(|()| outcome)?));
     match answer {
-        Ok(outcome) => closing(&outcome, common, console.terminal, console.err),
+        Ok(outcome) => closing(&outcome, common, console.err),
         Err(Failure::Write(error)) => unwritten(&error, command, console.err),
         Err(Failure::Cannot(error)) => {
             complain(&error, console.err);
@@ -133,6 +134,13 @@ pub(crate) fn print_notes(common: &Common, err: &mut dyn Write) {
     }
 }
 
+/// A warning about directories that could not be searched, if there are any.
+pub(crate) fn describe_denied(dirs: &[std::path::PathBuf]) -> Option<String> {
+    let names: Vec<_> = dirs.iter().map(|dir| dir.display()).collect();
+    let why = "permission denied, and other copies may be there";
+    (!names.is_empty()).then(|| format!("not searched: {} ({why})", crate::text::listed(&names)))
+}
+
 /// Prints an error and its hint, ignoring a closed stderr.
 pub(crate) fn complain(error: &Error, err: &mut dyn Write) {
     const SHOWN: usize = 20;
@@ -151,7 +159,7 @@ pub(crate) fn complain(error: &Error, err: &mut dyn Write) {
             if let Some(more) = folders.len().checked_sub(SHOWN).filter(|more| *more > 0) {
                 let _ = writeln!(err, "  and {more} more");
             }
-            if let Some(words) = closed_words(closed) {
+            if let Some(words) = describe_denied(closed) {
                 let _ = writeln!(err, "  {}", Escaped(&words));
             }
             // A path that starts with a hyphen would be parsed as an option.
@@ -187,8 +195,8 @@ pub(crate) fn complain(error: &Error, err: &mut dyn Write) {
     }
 }
 
-/// Prints the worst damage. Returns the number of errors, and whether there was any damage.
-pub(crate) fn report_damage(problems: &Problems, err: &mut dyn Write) -> (u64, bool) {
+/// Prints the worst damage. Returns whether there was any.
+pub(crate) fn report_damage(problems: &Problems, err: &mut dyn Write) -> bool {
     let first = |severity| {
         let mut kept = problems.kept().iter();
         kept.find(|f| f.severity == severity && f.code.is_damage())
@@ -204,23 +212,19 @@ pub(crate) fn report_damage(problems: &Problems, err: &mut dyn Write) -> (u64, b
     if let Some(worst) = worst {
         name(worst, errors, warnings, err);
     }
-    (errors, worst.is_some())
+    worst.is_some()
 }
 
 /// The exit status of a command that completed.
-fn closing(outcome: &Outcome, common: &Common, is_terminal: bool, err: &mut dyn Write) -> u8 {
-    let is_read = outcome.is_told && is_terminal && !common.strict;
-    let mut nowhere = io::sink();
-    let (errors, any) = report_damage(&outcome.problems, if is_read { &mut nowhere } else { err });
-    if common.strict && any {
+fn closing(outcome: &Outcome, common: &Common, err: &mut dyn Write) -> u8 {
+    if report_damage(&outcome.problems, err) && common.strict {
         let _ = writeln!(err, "kraftlens: --strict: found damaged or unknown data");
         return CANNOT;
     }
-    let errors = if outcome.is_judged { 0 } else { errors };
-    match (outcome.failed, errors) {
-        (true, _) => CANNOT,
-        (false, 0) if !outcome.negative => ANSWERED,
-        (false, _) => FOUND,
+    match outcome {
+        Outcome { failed: true, .. } => CANNOT,
+        Outcome { negative: true, .. } => FOUND,
+        _ => ANSWERED,
     }
 }
 

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Whether the exit status of a command is a verdict. Such a command runs to its end even if nobody reads its output.
 pub(super) fn has_verdict(command: &str) -> bool {
-    ["info", "audit", "verify", "disks", "compare", "preflight", "whatif", "diff"].contains(&command)
+    ["info", "audit", "verify", "compare", "preflight", "whatif", "diff"].contains(&command)
 }
 
 /// The exit status of a command that a closed pipe has stopped.

@@ -39,13 +39,6 @@ impl Progress {
             bar.set_position(done);
         }
     }
-
-    /// Takes the bar away.
-    pub(crate) fn end(&mut self) {
-        if let Some(bar) = self.bar.take() {
-            bar.finish_and_clear();
-        }
-    }
 }
 
 /// A bar that starts again for each pass over a log. It ends the pass once `stop` is set.

@@ -1,398 +1,311 @@
-//! What is wrong with a cluster, why, and what to do: the diagnosis that all commands share.
+//! What is wrong with a cluster: every problem of every node, under its cause, ranked once.
 //!
-//! Only causes are problems. Their consequences are counted under them.
+//! `info`, `audit`, `verify`, `compare` and the browser all call [`diagnose`], and only select from its result.
 
 mod backup;
-mod damage;
-mod disks;
+mod cause;
+mod files;
+mod filter;
+mod log_dirs;
+mod quorum;
 #[cfg(test)]
 mod schema;
 mod situation;
 
 pub use backup::Backup;
-pub use disks::{first_problem, judge_disks, look};
+pub use cause::{Cause, Scope};
+pub use filter::{Filter, to_baseline};
+pub use log_dirs::load_known;
+pub use quorum::name_voters;
 pub use situation::Situation;
 
-use crate::audit::Audit;
+use crate::audit::{self, Audit, Parameters};
+use crate::evidence::{Cluster, Node, NodeRef};
 use crate::ids::{Offset, Timestamp};
-use crate::image::Image;
-use crate::log::{FileKind, Log};
-use crate::problem::{Code, Consequence, ConsequenceKind, Fix, Lost, Problem, Problems, Severity};
-use crate::source::RecordRef;
-use crate::text::{Thousands, counted};
-use crate::verify::{Does, hindrances};
-use serde::{Serialize, Serializer};
+use crate::image::{Progress, State};
+use crate::log_dirs::Disks;
+use crate::predict::{Election, Startup};
+use crate::problem::{Code, Problems, Severity};
+use crate::text::{Thousands, counted, listed};
+use crate::verify::{check_snapshot, total_size};
+use serde::Serialize;
 use std::cmp::Reverse;
-use std::path::Path;
 
-/// The health of a cluster, according to one copy of its metadata.
-#[derive(Clone, Debug, PartialEq)]
+/// What a diagnosis takes besides the evidence.
+#[derive(Clone, Debug, Default)]
+pub struct DiagnoseOptions {
+    /// For the rules about the state. Each node's own `server.properties` takes the place of `properties`.
+    pub rules: Parameters,
+    /// Whether to decode the records and snapshots that Kafka never loads, however large they are. This cannot change
+    /// the plan.
+    pub exhaustive: bool,
+}
+
+impl DiagnoseOptions {
+    fn reads_every_record(&self, node: &Node) -> bool {
+        /// About 250,000 partitions.
+        const SMALL: u64 = 32 << 20;
+        self.exhaustive || total_size(&node.log) <= SMALL
+    }
+}
+
+/// Everything that is wrong with one cluster.
+#[derive(Debug)]
 pub struct Diagnosis {
-    /// Whether it ran, was stopped, or never started.
+    /// Whether it ran, was stopped, or never started, according to the copy to keep.
     pub situation: Situation,
-    /// What is wrong: what stops a node first, then errors, then warnings.
-    pub problems: Vec<Cause>,
-    /// How many problems need no action.
-    pub infos: u64,
-    /// Whether all checks ran, so that the absence of problems means a healthy cluster.
-    pub is_complete: bool,
-    /// Whether the state before a shutdown is unknown.
-    pub is_unknown: bool,
-    /// Replaces "Nothing is wrong" when that would overstate it, although no action is needed.
-    pub caveat: Option<String>,
+    /// What endangers records first, then what stops a node, then the rest by severity. Includes info-level notes.
+    pub causes: Vec<Cause>,
+    /// What the files could not show, each as a phrase.
+    pub not_seen: Vec<String>,
+    /// How each node would start, by [`NodeRef`].
+    pub startups: Vec<Startup>,
+    /// What is in each node's log directories, by [`NodeRef`].
+    pub disks: Vec<Disks>,
+    /// The state that the rules judged. After a shutdown, its brokers and partitions are as they were before.
+    pub judged: State,
+    /// How many objects the baseline of the rules accepted.
+    pub accepted: u64,
+}
+
+/// Runs every check on a cluster. Returns `None` if `progress` cancels.
+///
+/// The rules about the state run once, on the copy to keep: in the others it may be out of date.
+pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Progress) -> Option<Diagnosis> {
+    let best = cluster.best_node();
+    let (mut audit, replayed) = audit_state(best, &parameters_for(best, options), progress)?;
+    let election = Election::new(cluster);
+    let known = load_known(best.state(), cluster);
+    let (mut causes, mut disks) = (Vec::new(), Vec::new());
+    for (index, node) in cluster.nodes.iter().enumerate() {
+        let own = (index != cluster.best).then(|| files::open_earliest(&node.log).map(State::read));
+        let in_files = files::check(node, own.as_ref().map_or(replayed.as_ref(), Option::as_ref), options);
+        let (found, mut in_dirs) = log_dirs::check(cluster, index, &known);
+        if index == cluster.best {
+            audit.read = in_files.clone();
+            audit.read.extend(in_dirs.clone());
+        } else if node.config.is_some() {
+            in_dirs.extend(audit::check_config(node.state(), &parameters_for(node, options)).into_iter().collect());
+        }
+        causes.extend(node_causes(&election, index, &in_files, &in_dirs));
+        disks.push(found);
+    }
+    let situation = Situation::of(&audit);
+    causes.extend(audit.ruled.iter().cloned().map(|problem| {
+        let node = audit::is_about_node(problem.code).then_some(cluster.best);
+        Cause::new(problem, if node.is_some() { Scope::Node } else { Scope::State }, node)
+    }));
+    let mut causes = cause::merge_nodes(cause::group(causes));
+    causes.splice(0..0, quorum::check(&election));
+    let mut causes = link(causes, cluster);
+    causes.sort_by_key(|cause| (Reverse(cause.problem.severity), rank(cause)));
+    let mut not_seen = not_seen(cluster, &audit, &causes);
+    if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
+        not_seen.push("the records that Kafka does not load, which `verify` reads".to_owned());
+    }
+    let (judged, accepted) = (audit.judged().clone(), audit.accepted);
+    Some(Diagnosis { situation, causes, not_seen, startups: election.startups, disks, judged, accepted })
+}
+
+fn parameters_for(node: &Node, options: &DiagnoseOptions) -> Parameters {
+    let mut parameters = options.rules.clone();
+    parameters.given.earlier |= node.log.until().is_some();
+    parameters.use_config(node.config.clone());
+    parameters
+}
+
+/// Runs the rules on a node's state. They see as much of its history as is there, unless the newest snapshot tells
+/// another story. Also returns the state from that longer replay, if there was one.
+fn audit_state(node: &Node, parameters: &Parameters, progress: &dyn Progress) -> Option<(Audit, Option<State>)> {
+    let mut replayed = None;
+    if let Some(earliest) = files::open_earliest(&node.log) {
+        let audit = audit::audit_with_progress(&earliest, parameters, progress)?;
+        let state = replayed.insert(audit.state.clone());
+        let has_same_end = state.image().provenance().offset == node.state().image().provenance().offset;
+        let agrees = || check_snapshot(state, node.state()).worst() <= Some(Severity::Info);
+        if has_same_end && !files::has_damaged_records(state.problems()) && agrees() {
+            return Some((audit, replayed));
+        }
+    }
+    let audit = audit::audit_with_progress(&node.log, parameters, progress)?;
+    node.cache_state(&audit.state);
+    Some((audit, replayed))
+}
+
+fn node_causes(election: &Election<'_>, node: NodeRef, in_files: &Problems, in_dirs: &Problems) -> Vec<Cause> {
+    let mut of_dirs = in_dirs.kept().to_vec();
+    of_dirs.sort_by_key(|problem| Reverse(problem.severity));
+    let of_files = files::rank(in_files, election, node).into_iter().map(|p| Cause::new(p, Scope::Files, [node]));
+    let mut causes = cause::group(of_files.chain(of_dirs.into_iter().map(|p| Cause::new(p, Scope::Node, [node]))));
+    for problems in [in_files, in_dirs] {
+        for (code, severity, _) in problems.counts() {
+            if let Some(cause) = causes.iter_mut().find(|cause| cause.problems().any(|problem| problem.code == code)) {
+                cause.uncounted += problems.not_kept((code, severity));
+            }
+        }
+    }
+    causes
+}
+
+/// Whether a problem of one scope follows from one of another.
+fn follows_from(symptom: &Cause, cause: &Cause) -> bool {
+    let (code, is_on_its_nodes) = (symptom.problem.code, symptom.nodes.iter().all(|node| cause.nodes.contains(node)));
+    let is_of_new_disk =
+        matches!(code, Code::EmptyVoter | Code::NoIdentity | Code::TooFewVoters | Code::REPLACED_VOTER_DIRECTORY);
+    match cause.problem.code {
+        Code::DamagedHeader => symptom.scope == Scope::Files && is_on_its_nodes,
+        Code::ReformattedVoter | Code::StandaloneVoter => {
+            (is_of_new_disk || code == Code::ClusterIdMismatch) && (is_on_its_nodes || code == Code::TooFewVoters)
+        }
+        Code::RecordsAtRisk | Code::EmptyVoter => {
+            matches!(code, Code::EmptyVoter | Code::NoIdentity) && is_on_its_nodes
+        }
+        Code::TooFewVoters => code == Code::NoIdentity && cause.needs_action(),
+        Code::ClusterIdMismatch => code == Code::NeverElected || code == Code::EmptyVoter && is_on_its_nodes,
+        Code::MetadataBehindData => matches!(
+            code,
+            Code::MetadataBehindData
+                | Code::OrphanDirectory
+                | Code::RecreatedTopic
+                | Code::NotAReplica
+                | Code::MissingReplica
+        ),
+        Code::SnapshotDiffers => code == Code::SnapshotsDisagree || code == Code::UNREGISTERED_BROKER,
+        Code::CONFLUENT_SERVER => {
+            matches!(code, Code::UnknownRecordType | Code::UnknownRecordVersion | Code::UnknownTag)
+        }
+        // That some nodes have less than others hardly matters if none has it all.
+        Code::MissingEnd if code == Code::RecordsAtRisk => {
+            is_on_its_nodes && cause.nodes.len() > symptom.nodes.len() && cause.problem.severity == Severity::Error
+        }
+        _ => {
+            let loses_records = cause.problem.lost.is_some() && cause.problem.severity == Severity::Error;
+            code == Code::OrphanDirectory && loses_records && cause.scope == Scope::Files && is_on_its_nodes
+        }
+    }
+}
+
+/// Moves problems under causes that were found by another check.
+fn link(mut causes: Vec<Cause>, cluster: &Cluster) -> Vec<Cause> {
+    for index in (0..causes.len()).rev() {
+        let mut symptom = causes.remove(index);
+        // A removed controller that is not started harms no other node.
+        if cluster.nodes.len() > 1 && symptom.problem.code == Code::REMOVED_CONTROLLER {
+            symptom.problem.severity = Severity::Info;
+        }
+        match causes.iter_mut().find(|cause| follows_from(&symptom, cause)) {
+            Some(cause) => cause.absorb(symptom),
+            None => causes.insert(index, symptom),
+        }
+    }
+    causes
+}
+
+/// The order among problems of one severity.
+fn rank(cause: &Cause) -> u8 {
+    match cause.scope {
+        // A bad copy may cause any other problem.
+        _ if cause.problem.code == Code::BadArchive => 0,
+        Scope::Files if cause.problem.lost.is_some() && cause.problem.severity == Severity::Error => 2,
+        Scope::Quorum => 1,
+        Scope::Files | Scope::Node if cause.problem.effect.is_some() => 3,
+        _ if audit::means_no_leader(cause.problem.code) && cause.problem.severity < Severity::Error => 4,
+        Scope::Files | Scope::Node => 5,
+        Scope::State => 6,
+    }
+}
+
+fn not_seen(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
+    let image = audit.judged().image();
+    let mut phrases = Vec::new();
+    if cluster.best_node().log.until().is_some() {
+        phrases.push("the other nodes and the partition directories at that time".to_owned());
+        return phrases;
+    }
+    let absent = cluster.absent_voters();
+    if !absent.is_empty() {
+        phrases.push(format!("the metadata of {}", name_voters(&absent)));
+    }
+    let has_partitions = |id: i32| {
+        let mut nodes = cluster.nodes.iter().filter(|node| node.id().is_some_and(|own| own.0 == id));
+        nodes.any(|node| node.log_dirs.iter().any(|dir| !dir.folders.is_empty()))
+    };
+    let brokers: Vec<i32> = image.cluster().brokers().keys().copied().filter(|id| !has_partitions(*id)).collect();
+    if !brokers.is_empty() && !image.topics().is_empty() {
+        let noun = if brokers.len() == 1 { "broker" } else { "brokers" };
+        phrases.push(format!("the partitions on {noun} {}", listed(&brokers)));
+    } else if causes.iter().any(|cause| cause.problem.code == Code::AbsentDirectory) {
+        phrases.push("some log directories".to_owned());
+    }
+    if cluster.nodes.iter().any(|node| node.log.folder().is_some() && node.identity().is_none()) {
+        phrases.push("meta.properties".to_owned());
+    }
+    if cluster.nodes.iter().all(|node| node.config.is_none()) {
+        phrases.push("server.properties".to_owned());
+    }
+    phrases
 }
 
 impl Diagnosis {
-    pub fn of(audit: &Audit) -> Self {
-        let all = judged(audit);
-        let needs_action = |problem: &&Problem| problem.severity > Severity::Info;
-        let raised = all
-            .iter()
-            .filter(needs_action)
-            .count()
-            .saturating_sub(audit.problems().into_iter().filter(needs_action).count());
-        let mut problems = Cause::group(all);
-        for cause in &mut problems {
-            let code = cause.problem.code;
-            let all = audit.read.counts().filter(|(other, ..)| *other == code).map(|(.., count)| count);
-            let kept = audit.read.kept().iter().filter(|problem| problem.code == code).count() as u64;
-            let uncounted = all.fold(0, u64::saturating_add).saturating_sub(kept);
-            cause.more = cause.more.saturating_add(uncounted);
-        }
-        // A file damaged by a bad archive may be fine on the node.
-        let is_archive = |problem: &Problem| problem.code == Code::BadArchive;
-        let files: Vec<_> =
-            audit.read.kept().iter().filter(|problem| is_archive(problem)).map(|p| &p.place.file).collect();
-        problems.retain(|cause| is_archive(&cause.problem) || !files.contains(&&cause.problem.place.file));
-        problems.sort_by_key(|cause| !is_archive(&cause.problem));
-        let offline = audit.judged().image().topics().sums().offline as u64;
-        problems.iter_mut().for_each(|cause| cause.offline = offline);
-        Self {
-            situation: Situation::of(audit),
-            problems,
-            infos: audit.count(Severity::Info).saturating_sub(raised as u64),
-            caveat: caveat(audit),
-            is_complete: audit.is_ruled,
-            is_unknown: audit.shutdown.as_ref().is_some_and(|(_, before)| {
-                let brokers = before.image().cluster().brokers();
-                !brokers.is_empty() && brokers.values().all(|broker| broker.fenced)
-            }),
-        }
-    }
-
-    /// The first line of an answer.
-    pub fn headline(&self) -> String {
-        let situation = self.situation.words();
-        match self.problems.first() {
-            None if self.is_unknown => {
-                format!("{situation} These files do not show the state before that.")
-            }
-            None if !self.is_complete
-                || matches!(self.situation, Situation::NeverStarted | Situation::AwaitingLeader) =>
-            {
-                situation
-            }
-            None => format!("{situation} {}", self.caveat.as_deref().unwrap_or("Nothing is wrong.")),
-            Some(_) => self.first().unwrap_or(situation),
-        }
-    }
-
-    /// The first problem as a sentence. A rule problem is preceded by the shutdown, if the cluster has stopped since.
-    pub fn first(&self) -> Option<String> {
-        let first = self.problems.first()?;
-        let is_of_state = first.problem.evidence.is_some();
-        Some(match self.situation {
-            Situation::Stopped { .. } if is_of_state => format!("{} {}", self.situation.words(), first.sentence()),
-            _ => first.sentence(),
-        })
+    /// The causes that need action: warnings and errors.
+    pub fn problems(&self) -> impl Iterator<Item = &Cause> {
+        self.causes.iter().filter(|cause| cause.needs_action())
     }
 
     /// The highest severity among the problems.
     pub fn worst(&self) -> Option<Severity> {
-        self.problems.iter().map(|cause| cause.problem.severity).max()
+        self.problems().map(|cause| cause.problem.severity).max()
     }
-}
 
-/// A diagnosis in JSON.
-#[derive(Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub(crate) struct Told<'a> {
-    #[serde(flatten)]
-    situation: &'a Situation,
-    /// The first line of the text.
-    headline: String,
-    /// What is wrong, once for each cause: what stops a node first, then errors, then warnings.
-    problems: &'a [Cause],
-}
-
-impl Serialize for Diagnosis {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        Told { situation: &self.situation, headline: self.headline(), problems: &self.problems }.serialize(to)
+    /// Whether a problem with this code was found, as a cause or as a symptom.
+    pub fn has(&self, code: Code) -> bool {
+        self.causes.iter().flat_map(Cause::problems).any(|problem| problem.code == code)
     }
-}
 
-/// Reports a cause that several copies share only for the first. Removes and returns the causes in `repaired`
-/// directories, for which the comparison of the copies has one plan.
-pub fn merge_copies<'a>(copies: impl Iterator<Item = &'a mut Diagnosis>, repaired: &[&Path]) -> Vec<Cause> {
-    let is_same = |one: &Problem, other: &Problem| {
-        (one.code, one.severity, &one.summary) == (other.code, other.severity, &other.summary)
-            && one.fixes.iter().map(|step| step.when).eq(other.fixes.iter().map(|step| step.when))
-    };
-    let (mut covered, mut seen) = (Vec::new(), Vec::<&mut Cause>::new());
-    for Diagnosis { problems, .. } in copies {
-        covered.extend(problems.extract_if(.., |cause| is_repaired(&cause.problem, repaired)));
-        problems.retain(|Cause { problem, also, .. }| {
-            let first = seen.iter_mut().find(|first| is_same(&first.problem, problem) && first.also.starts_with(also));
-            let (Some(first), Some(file)) = (first, &problem.place.file) else { return true };
-            if first.problem.place != problem.place {
-                first.also.push(format!("the same in {}", file.display()));
-            }
-            false
-        });
-        seen.extend(problems);
+    /// The number of partitions without a leader, not counting those of a shutdown.
+    pub fn offline(&self) -> u64 {
+        self.judged.image().topics().sums().offline as u64
     }
-    covered
-}
 
-/// Refers to the plan that repairs `folder`. Steps that are right for a copy alone can lose what only that copy has.
-pub fn defer_to_plan(problem: &mut Problem, folder: &Path) {
-    if is_repaired(problem, &[folder]) {
-        let what = "Start no node yet. Follow the steps of `kraftlens compare` for these copies.".to_owned();
-        problem.fixes = vec![Fix::new(what)];
-    }
-}
-
-/// Whether a problem goes away when the logs or identities of these directories are repaired.
-fn is_repaired(problem: &Problem, repaired: &[&Path]) -> bool {
-    let file = problem.place.file.as_ref().filter(|file| repaired.iter().any(|dir| file.starts_with(dir)));
-    let is_damage = problem.evidence.is_none() && problem.severity == Severity::Error;
-    file.is_some_and(|file| {
-        is_damage && file.extension().is_some_and(|end| end == "log") || problem.code == Code::IdentityMismatch
-    })
-}
-
-fn caveat(audit: &Audit) -> Option<String> {
-    let log = audit.shown().image().log();
-    let has = |code| audit.read.counts().any(|(other, ..)| other == code);
-    let offline = audit.judged().image().topics().sums().offline as u64;
-    Some(if has(Code::DraftVersion) {
-        "Only a development build can start on this log: controllers up to Kafka 4.4 stop.".to_owned()
-    } else if has(Code::UnsupportedLevel)
-        && audit.shown().problems().counts().any(|(code, ..)| code == Code::UnsupportedLevel)
-    {
-        "Kafka 4.x cannot start on this log until a snapshot covers its old metadata.version.".to_owned()
-    } else if offline > 0 {
-        format!("{} waiting for a broker.", counted(Thousands(offline), "partition was", "partitions were"))
-    } else if has(Code::AbsentDirectory) {
-        "Part of this broker's data is not here, and was not checked.".to_owned()
-    } else if log.folder().is_some_and(|folder| folder != log.path()) && log.side_files().meta_properties.is_none() {
-        "Nothing is wrong with the log, but a node cannot start without meta.properties, which is not here.".to_owned()
-    } else {
-        return None;
-    })
-}
-
-/// All problems of an audit, ranked by their effect on the next start, with the steps that are safe here.
-pub fn judged(audit: &Audit) -> Vec<Problem> {
-    let state = audit.shown();
-    let mut all = at_start(audit.problems().into_iter().cloned().collect(), state.image().log(), state.problems());
-    loads_part(&mut all, audit);
-    damage::complete(&mut all, state.image());
-    // Nothing in the state can be fixed before there is a leader.
-    let blocks = |problem: &Problem| crate::audit::means_no_leader(problem.code);
-    if all.iter().any(blocks) {
-        all.sort_by_key(|p| {
-            !(blocks(p) && p.because.is_none() || p.severity == Severity::Error && crate::audit::is_of_copy(p))
-        });
-        all.iter_mut().for_each(wait_for_leader);
-    }
-    all
-}
-
-/// Like `judged`, for the problems that `verify` found in the files of an image.
-pub fn judge_files(problems: &Problems, image: &Image) -> Vec<Problem> {
-    let mut all = problems.kept().to_vec();
-    all.sort_by_key(|problem| Reverse(problem.severity));
-    let mut all = at_start(all, image.log(), problems);
-    damage::complete(&mut all, image);
-    all
-}
-
-/// Marks the steps that use Kafka's admin tools, which time out while there is no leader.
-pub fn wait_for_leader(problem: &mut Problem) {
-    for step in problem.fixes.iter_mut().filter(|fix| fix.command.as_ref().is_some_and(|command| command.needs_leader))
-    {
-        step.when.get_or_insert(Fix::ELECTED);
-    }
-}
-
-/// Describes what a node misses when it starts from an incomplete snapshot, and attributes the missing records to that
-/// snapshot.
-fn loads_part(all: &mut [Problem], audit: &Audit) {
-    let Some(part) = all.iter().position(|problem| problem.code == Code::NoFooter && problem.kafka.is_some()) else {
-        return;
-    };
-    let place = all.get(part).map(|part| part.place.clone());
-    for problem in all.iter_mut().filter(|problem| problem.code == Code::StateBeforeUnknown) {
-        problem.because = place.clone().map(|place| (place, "the snapshot that has them is incomplete".to_owned()));
-    }
-    let used = audit.state.image().log().checkpoint().and_then(|file| file.path().file_name());
-    if let (Some(part), Some((loaded, topics)), Some(used)) = (all.get_mut(part), audit.loads, used) {
-        let kafka = part.kafka.take().unwrap_or_default();
-        part.kafka = Some(format!("{kafka}: {loaded} of {topics} topics"));
-        if part.fixes.is_empty() {
-            let name = part.place.file.as_deref().and_then(Path::file_name).unwrap_or_default().display();
-            let used = used.display();
-            let what = format!(
-                "move {name} and all *.log files out of the directory: Kafka then starts from {used}, which has all \
-                 {topics} topics, and later changes are lost"
-            );
-            part.fixes.push(Fix::new(what).when(Fix::ALONE));
-        }
-    }
-}
-
-/// Moves problems that hinder a start to the front, makes them errors, and adds what Kafka does.
-fn at_start(mut all: Vec<Problem>, log: &Log, found: &Problems) -> Vec<Problem> {
-    let mut first: Vec<Problem> = Vec::new();
-    for step in hindrances(log, found) {
-        let here =
-            all.iter().enumerate().filter(|(_, problem)| problem.place == step.place && problem.evidence.is_none());
-        let worst = here.max_by_key(|(at, problem)| (problem.code.severity(), Reverse(*at))).map(|(at, _)| at);
-        // A record that is applied twice has no problem of its own.
-        let reapplied = || {
-            all.iter().position(|problem| step.does == Does::StopsAtRecord && problem.code == Code::SnapshotInsideBatch)
+    /// The first line of an answer: the worst problem, or the situation.
+    pub fn headline(&self, cluster: &Cluster) -> String {
+        let situation = self.situation.words();
+        let Some(first) = self.problems().next() else {
+            return match self.situation {
+                _ if self.has(Code::ZookeeperDirectory) => {
+                    "This is the log directory of a broker in ZooKeeper mode: its topics are in ZooKeeper.".to_owned()
+                }
+                Situation::NeverStarted | Situation::AwaitingLeader => situation,
+                _ => format!("{situation} {}", self.caveat().unwrap_or_else(|| "No problem found.".to_owned())),
+            };
         };
-        let Some(at) = worst.or_else(reapplied) else { continue };
-        let mut problem = all.remove(at);
-        problem.severity = Severity::Error;
-        problem.kafka = Some(step.words.clone());
-        problem.lost = problem.lost.take().or_else(|| step.lost.clone());
-        // Damage that spans several batches hides the rest of the segment, which then looks like a missing end.
-        if matches!(problem.code, Code::CrcMismatch | Code::NotABatch) {
-            let last = |lost: &Option<Lost>| Some(lost.as_ref()?.offsets?.1);
-            let is_hidden = |other: &&mut Problem| match other.code {
-                Code::NotABatch => other.place.file == problem.place.file,
-                Code::MissingEnd => last(&other.lost).is_some_and(|end| Some(end) <= last(&step.lost)),
-                _ => false,
-            };
-            for other in all.iter_mut().filter(is_hidden) {
-                other.because = Some((problem.place.clone(), problem.summary.clone()));
+        let problem = first.describe(cluster, self.offline());
+        match self.situation {
+            Situation::Stopped { .. } if first.scope == Scope::State => format!("{situation} {problem}"),
+            _ => problem,
+        }
+    }
+
+    /// What is worth saying instead of "No problem found", although no action is needed.
+    pub fn caveat(&self) -> Option<String> {
+        let mut events = self.startups.iter().flat_map(|startup| &startup.events);
+        let all_down = self.judged.image().cluster().brokers().values().all(|broker| broker.fenced);
+        match events.find(|event| matches!(event.code, Code::DraftVersion | Code::UnsupportedLevel)) {
+            Some(event) if event.code == Code::DraftVersion => {
+                Some("Only a development build can start on this log: controllers up to Kafka 4.4 stop.".to_owned())
             }
-        }
-        first.push(problem);
-    }
-    first.extend(all);
-    first
-}
-
-/// A problem, grouped with similar problems and its consequences.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Cause {
-    pub problem: Problem,
-    /// Summaries of the first few grouped problems.
-    pub also: Vec<String>,
-    /// How many more there are.
-    pub more: u64,
-    /// How many partitions are offline for any reason; 0 if not counted.
-    pub offline: u64,
-}
-
-impl Cause {
-    /// Groups problems by cause, leaving out those that need no action.
-    pub fn group(all: Vec<Problem>) -> Vec<Self> {
-        /// Enough to see what they have in common.
-        const NAMED: usize = 2;
-        let mut causes: Vec<Self> = Vec::new();
-        for problem in all.into_iter().filter(|problem| problem.severity > Severity::Info) {
-            match causes.iter_mut().find(|cause| cause.explains(&problem)) {
-                Some(cause) if cause.problem.code == Code::MissingEnd && problem.code == Code::CutBatch => {}
-                Some(cause) if problem.code == Code::OrphanDirectory && problem.because.is_some() => {
-                    cause.count_stray()
-                }
-                Some(cause) if cause.also.len() < NAMED && !cause.also.contains(&problem.summary) => {
-                    cause.also.push(cause.other(problem))
-                }
-                Some(cause) => cause.more = cause.more.saturating_add(1),
-                None => causes.push(Self { problem, also: Vec::new(), more: 0, offline: 0 }),
+            Some(_) => {
+                Some("Kafka 4.x cannot start on this log until a snapshot covers its old metadata.version.".to_owned())
             }
-        }
-        causes
-    }
-
-    /// Describes a grouped problem: its summary, or its location if the summary is the same.
-    fn other(&self, problem: Problem) -> String {
-        if self.problem.summary != problem.summary {
-            return problem.summary;
-        }
-        let file = problem.place.file.as_deref();
-        // Two log directories may contain directories with the same name.
-        let above = file.and_then(|file| file.parent()?.parent());
-        let name = file.map(|file| above.and_then(|above| file.strip_prefix(above).ok()).unwrap_or(file));
-        match (problem.place.offset, name) {
-            (Some(offset), _) => format!("the same at offset {offset}"),
-            (None, Some(name)) => format!("the same in {}", name.display()),
-            (None, None) => problem.summary,
-        }
-    }
-
-    /// Counts a partition directory whose topic is only in the missing records.
-    fn count_stray(&mut self) {
-        let kind = ConsequenceKind::Strayed;
-        match self.problem.consequences.iter_mut().find(|follows| follows.kind == kind) {
-            Some(strays) => strays.partitions = strays.partitions.saturating_add(1),
-            None => self.problem.consequences.push(Consequence { kind, partitions: 1, first: None }),
-        }
-    }
-
-    fn explains(&self, other: &Problem) -> bool {
-        let own = &self.problem;
-        // A rule already reports all its objects in one problem.
-        let is_read = own.evidence.is_none() && other.evidence.is_none();
-        // The fix for one small file may lose data if applied to another.
-        let is_kind = own.code == other.code && (own.code != Code::BadSideFile || own.fixes == other.fixes);
-        let is_file = own.place.file.as_ref().filter(|file| {
-            own.place.file == other.place.file && {
-                let name = file.file_name().unwrap_or_default().to_string_lossy();
-                own.place == other.place || FileKind::of_name(&name).is_some_and(FileKind::is_checkpoint)
+            None if self.offline() == 0 => None,
+            None if all_down && matches!(self.situation, Situation::Stopped { .. }) => {
+                Some("These files do not show the state before that.".to_owned())
             }
-        });
-        let follows = other.because.as_ref().is_some_and(|(place, _)| *place == own.place);
-        let is_same_cut = own.code == Code::MissingEnd && matches!(other.code, Code::CutBatch | Code::ZeroTail)
-            || (own.code, own.severity, other.code) == (Code::ZeroTail, Severity::Error, Code::MissingEnd);
-        let lacks_history = own.code == Code::HistoryMissing && other.kafka.is_none();
-        let is_early_elr = own.code == Code::ELR_WITHOUT_FEATURE && own.place == other.place;
-        follows || is_early_elr || is_read && (is_kind || lacks_history || is_same_cut || is_file.is_some())
-    }
-
-    /// The summary as a sentence, plus the number of offline partitions if it causes any.
-    pub fn short(&self) -> String {
-        let mut words = sentence(&self.problem.summary);
-        if let Some(offline) = self.problem.consequence(ConsequenceKind::Offline) {
-            let all = self.offline.max(offline.partitions);
-            let count = counted(Thousands(all), "partition is", "partitions are");
-            let more = match &offline.first {
-                Some(name) if all == 1 => format!(": {name}"),
-                _ => String::new(),
-            };
-            words.push_str(&format!(" {count} offline{more}."));
+            None => Some(format!(
+                "{} waiting for a broker.",
+                counted(Thousands(self.offline()), "partition was", "partitions were")
+            )),
         }
-        words
-    }
-
-    /// Like `short`, followed by what Kafka does.
-    pub fn sentence(&self) -> String {
-        let mut words = self.short();
-        if let Some(kafka) = &self.problem.kafka {
-            words.push_str(&format!(" {}", of_kafka(kafka)));
-        }
-        words
-    }
-}
-
-impl Serialize for Cause {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        self.problem.serialize(to)
     }
 }
 
@@ -402,44 +315,4 @@ impl Serialize for Cause {
 pub struct PointInTime {
     pub offset: Offset,
     pub time: Timestamp,
-}
-
-impl PointInTime {
-    /// Returns `None` if the record is not in the log.
-    pub fn of(log: &Log, record: RecordRef) -> Option<Self> {
-        let origin = log.origin(record)?;
-        Some(Self { offset: origin.offset, time: origin.time })
-    }
-}
-
-/// Turns a description of Kafka's behavior into a sentence, prepending "Kafka" unless it has its own subject.
-fn of_kafka(words: &str) -> String {
-    const SUBJECTS: [&str; 6] = ["a", "an", "the", "no", "controllers", "up"];
-    if let Some(rest) = words.strip_prefix("its ") {
-        return sentence(&format!("Kafka's {rest}"));
-    }
-    let first = words.split(' ').next().unwrap_or_default();
-    match SUBJECTS.contains(&first) {
-        true => sentence(words),
-        false => sentence(&format!("Kafka {words}")),
-    }
-}
-
-/// Capitalizes the text and adds a full stop if needed.
-pub fn sentence(words: &str) -> String {
-    let end = if words.ends_with(['.', '?', '!']) { "" } else { "." };
-    capital(words) + end
-}
-
-/// Capitalizes the first word, unless it looks like a name (contains `-` or `.`).
-pub fn capital(words: &str) -> String {
-    let mut rest = words.chars();
-    match rest.next() {
-        Some(first)
-            if first.is_lowercase() && !words.split(' ').next().is_some_and(|word| word.contains(['-', '.', '+'])) =>
-        {
-            first.to_uppercase().chain(rest).collect()
-        }
-        _ => words.to_owned(),
-    }
 }

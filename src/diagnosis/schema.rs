@@ -1,6 +1,5 @@
 //! JSON schemas for types with custom serialization.
 
-use super::Cause;
 use crate::analysis::ConfigSource;
 use crate::ids::{Timestamp, Uuid};
 use crate::model::{Fields, Value};
@@ -34,5 +33,4 @@ written! {
     Fields {"type": "object", "additionalProperties": true}
     Value {"type": ["string", "integer", "number", "boolean", "array", "object", "null"]}
     Problem {"$ref": "tables.json#/$defs/problem"}
-    Cause {"$ref": "tables.json#/$defs/problem"}
 }

@@ -49,7 +49,6 @@ pub use observer::{Hears, NoObserver, Observer};
 pub use partition::{Directories, Partition, PartitionView};
 pub use quorum::{Endpoint, EpochLeader, Quorum, QuorumKind, Voter, VoterSet};
 pub use quotas::{Entity, EntityQuotas, Quota, Quotas};
-pub(crate) use reader::STOPS_ALL;
 pub use reader::{unknown_tags_problem, unread_problem};
 pub use record_map::RecordMap;
 pub use records::Records;

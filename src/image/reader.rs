@@ -13,7 +13,7 @@ use crate::error::Place;
 use crate::ids::{Offset, Uuid};
 use crate::kafka::levels;
 use crate::log::{Batch, Log, Record, RecordProblem};
-use crate::problem::{Code, Lost, Problem, Problems, Severity};
+use crate::problem::{Code, Lost, Problem, Problems, Severity, StartupEffect};
 use crate::record::{
     self, FeatureLevelRecord, Frame, FrameFault, MetadataRecord, PartitionChangeRecord, PartitionRecord, Reading,
     Unread,
@@ -367,7 +367,7 @@ impl<'a, O: Observer> Reader<'a, O> {
                         .kafka("a level may be finalized that this voter cannot read")
                         .step(
                             "do not raise any feature; restart the controller, so that it registers again, or remove \
-                             it from the quorum with kafka-metadata-quorum.sh remove-controller",
+                             it from the quorum with kafka-metadata-quorum.sh",
                         ),
                     );
                 }
@@ -417,8 +417,7 @@ pub fn unknown_tags_problem(place: Place, name: &str, tags: u32) -> Problem {
 
 /// What Kafka does with a record that it cannot decode.
 // Kafka: the Raft client decodes all records, whoever they are for.
-pub(crate) const STOPS_ALL: &str =
-    "no node starts with this record in its log, and a running node stops when it fetches it";
+const STOPS_ALL: &str = "no node starts with this record in its log, and a running node stops when it fetches it";
 
 /// Builds the problem for a record that cannot be decoded.
 pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
@@ -503,7 +502,7 @@ pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
     };
     if let Some(kafka) = kafka {
         problem.rest_loads = Some(true);
-        problem = problem.kafka(kafka);
+        problem = problem.at_start(StartupEffect::FailsReading, kafka);
     }
     problem
 }

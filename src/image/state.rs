@@ -72,6 +72,11 @@ impl State {
         self.problems.extend(problems);
     }
 
+    /// The same state with other problems, such as those of a diagnosis, for views that list them.
+    pub fn with_problems(&self, problems: Problems) -> Self {
+        Self { problems, ..self.clone() }
+    }
+
     /// Records from a newer Kafka that could not be applied. If there are any, the state is incomplete.
     pub fn unapplied(&self) -> &Unapplied {
         &self.unapplied

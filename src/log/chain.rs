@@ -1,12 +1,12 @@
 //! Consistency checks across files: their names, and whether the log continues from the snapshot.
 
-use super::continuity::{REFUSES, follow};
+use super::continuity::{TOO_FAR, follow};
 use super::scan::{Ends, Scan, Tail};
 use super::table::Entry;
 use super::{BatchHeader, FileKind};
 use crate::error::Place;
 use crate::ids::{Epoch, Offset, Position};
-use crate::problem::{Code, Fix, Lost, Problem, Problems, Severity};
+use crate::problem::{Code, Lost, Problem, Problems, Severity, StartupEffect};
 use crate::source::{BufferId, Source};
 use crate::text::Rfc3339;
 use std::path::Path;
@@ -154,15 +154,13 @@ fn by_name(file: &Opened, problems: &mut Problems) {
     }
 }
 
-/// What Kafka does when a snapshot ends prematurely.
-pub(crate) const TAKES_FOR_END: &str = "silently treats this as the end of the snapshot";
-
 /// Adjusts a problem for a snapshot, which Kafka never truncates: loading fails or ends at the damage.
 // Kafka: RecordsIterator and FileLogInputStream.
 fn in_checkpoint(problem: &mut Problem, quiet: bool) {
+    let ends_it = problem.code == Code::CutBatch || quiet && matches!(problem.code, Code::ZeroTail | Code::NotABatch);
+    problem.effect = ends_it.then_some(StartupEffect::LoadsPartialSnapshot);
     let does = match problem.code {
-        Code::CutBatch => TAKES_FOR_END,
-        Code::ZeroTail | Code::NotABatch if quiet => TAKES_FOR_END,
+        _ if ends_it => "silently treats this as the end of the snapshot",
         Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic => {
             "stops here when it loads the snapshot"
         }
@@ -195,21 +193,12 @@ pub(crate) fn check_segments(segments: &[Opened], problems: &mut Problems) {
                 // Kafka: LogLoader.splitOverflowedSegment, which metadata logs do not allow.
                 let kind = FileKind::Segment { base: begins };
                 let is_taken = segments.iter().any(|other| other.kind == kind);
-                problem.kafka(REFUSES).step(match is_taken {
-                    true => format!(
-                        "move it out of the directory: segment {:020}.log already exists, and this one is from \
-                         another copy",
-                        begins.0
-                    ),
-                    false => format!("rename it to {:020}.log, and delete its indexes, which Kafka rebuilds", begins.0),
-                })
+                let problem = problem.at_start(StartupEffect::Refuses, TOO_FAR);
+                if is_taken { problem } else { problem.misnamed(&file.path, &super::writer::segment_name(begins)) }
             });
         }
     }
 }
-
-/// What Kafka does when records are missing before an empty segment.
-pub(crate) const HANGS: &str = "opens the log, then hangs waiting for the missing records";
 
 /// Reports a trailing empty segment whose name disagrees with the records. Kafka takes the log end from that name.
 // Kafka: LocalLog.logEndOffset is that of the newest segment.
@@ -240,10 +229,9 @@ fn ended_by_name(checkpoint: Option<Offset>, segments: &[Opened], problems: &mut
             "records are missing (offsets {known} to {to}): {name} is empty, but its name says that the log continues \
              at {base}"
         );
-        Problem::new(Code::OffsetGap, place, words).lost(records(known, base)).kafka(HANGS).step_when(
-            Fix::ALONE,
-            format!("move {name} away: the log then ends at offset {}, and what came after it is lost", end.plus(-1)),
-        )
+        Problem::new(Code::OffsetGap, place, words)
+            .lost(records(known, base))
+            .at_start(StartupEffect::Hangs, "opens the log, then hangs waiting for the missing records")
     } else if base < end && checkpoint.is_none_or(|checkpoint| checkpoint < end) {
         let words = format!(
             "{name} is empty and its name says that the log ends at {base}, but there are records up to {}",
@@ -252,7 +240,6 @@ fn ended_by_name(checkpoint: Option<Offset>, segments: &[Opened], problems: &mut
         Problem::new(Code::OffsetOverlap, place, words)
             .against(last.place(entry), "last batch of the log")
             .kafka(format!("reuses the offsets from {base} for new records"))
-            .step(format!("move {name} away before the node starts"))
     } else {
         return;
     };
@@ -260,9 +247,6 @@ fn ended_by_name(checkpoint: Option<Offset>, segments: &[Opened], problems: &mut
     problems.retain(|other| other.code != Code::ZeroTail || other.place.file != problem.place.file);
     problems.push(problem);
 }
-
-/// What Kafka does when a snapshot extends past a log that has a later epoch.
-pub(crate) const STANDS_DOWN: &str = "starts with both, and its controller resigns whenever it becomes active";
 
 /// Checks that the snapshot and the log fit together, and returns the first log offset to apply. `folder` is true if a
 /// whole directory was read, so that absent records are really missing.
@@ -339,10 +323,9 @@ pub(crate) fn join(checkpoint: Option<&Opened>, segments: &[Opened], folder: boo
         problems.push(
             Problem::new(Code::SnapshotMismatch, Place::file(Arc::clone(&file.path)), words)
                 .against(last_file.place(last), "last batch of the log")
-                .kafka(STANDS_DOWN)
-                .step(
-                    "compare the copies of the other controllers with `compare`, and if they agree, start this one \
-                     with an empty directory",
+                .at_start(
+                    StartupEffect::FailsAfterLoading,
+                    "starts with both, and its controller resigns whenever it becomes active",
                 ),
         );
         return end;
@@ -432,15 +415,7 @@ fn history(file: &Opened, start: Offset, checkpoint: Option<&Opened>, folder: bo
             format!("offsets {end} to {} are missing between the snapshot and the log", start.plus(-1)),
         )
         .lost(lost(end))
-        .kafka("ignores this snapshot and refuses to start: no snapshot covers the log's start")
-        .step_when(
-            Fix::ALONE,
-            format!(
-                "move all *.log files out of the directory: Kafka then starts with the state up to offset {}, and later \
-                 changes are lost",
-                end.plus(-1)
-            ),
-        ),
+        .kafka("ignores this snapshot and refuses to start: no snapshot covers the log's start"),
         None if folder => Problem::new(
             Code::StateBeforeUnknown,
             place,

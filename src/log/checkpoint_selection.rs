@@ -13,7 +13,7 @@ use super::trust::{self, Trust};
 use super::{Base, FileKind, IgnoredFile};
 use crate::error::{Place, Result};
 use crate::ids::{Epoch, Offset};
-use crate::problem::{Code, Fix, Lost, Problem, Problems, Severity};
+use crate::problem::{Code, Lost, Problem, Problems, Severity, StartupEffect};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -138,35 +138,24 @@ pub(super) fn choose(
             reader.pass(&other.path, "checkpoint", why);
         }
     }
-    let from = choice.checkpoint.as_ref();
-    let from = from.map_or(Some(Offset(0)), |file| file.kind.end());
     for opened in incomplete {
         reader.pass(&opened.path, "checkpoint", "no footer: it is not complete");
-        let mut problem = Problem::new(
+        let problem = Problem::new(
             Code::NoFooter,
             Place::file(Arc::clone(&opened.path)).at(opened.scan.read_to),
             format!("{}, so kraftlens ignores it", opened.unfinished()),
-        )
-        .kafka(if opened.ends.header.is_some() && !opened.has_level() {
-            WITHOUT_LEVEL
+        );
+        reader.problems.push(if opened.ends.header.is_some() && !opened.has_level() {
+            problem.at_start(
+                StartupEffect::FailsLoading,
+                "loads what is there, and 4.x then stops: it has no metadata.version",
+            )
         } else {
-            opened.loading()
+            problem.kafka(opened.loading())
         });
-        if from.is_some_and(|from| leads(segments, from, &opened)) {
-            problem = problem.step(MOVE_AWAY);
-        } else if !lacking && !opened.has_records() {
-            problem = problem.step("move it out of the directory before the node starts: nothing in it can be read");
-        }
-        reader.problems.push(problem);
     }
     Ok(choice)
 }
-
-/// What Kafka does with a snapshot that has a header but no complete data batch.
-pub(crate) const WITHOUT_LEVEL: &str = "loads what is there, and 4.x then stops: it has no metadata.version";
-
-/// Advice for a bad snapshot that the log can replace.
-const MOVE_AWAY: &str = "move it out of the directory before the node starts: the other files give the same state";
 
 fn name(file: &Opened) -> String {
     let name = file.path.file_name().unwrap_or_default();
@@ -252,9 +241,6 @@ fn around_damage(
         trust::mark_checkpoint(&mut file, Trust::Checked);
         let mut own = Problems::default();
         check_checkpoint(&file, &mut own);
-        if instead {
-            own.edit(|problem| problem.fixes = vec![Fix::new(MOVE_AWAY)]);
-        }
         reader.problems.extend(own);
         let why = if instead { "it is damaged, and the other files give the same state" } else { "it is damaged" };
         reader.pass(&file.path, "checkpoint", why);

@@ -8,7 +8,7 @@ use super::chain::Opened;
 use super::scan::{Tail, tail_problem};
 use super::table::Entry;
 use crate::ids::{Epoch, Offset, Position};
-use crate::problem::{Code, Lost, Problem, Problems};
+use crate::problem::{Code, Lost, Problem, Problems, StartupEffect};
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -100,7 +100,7 @@ fn lost(first: Offset, end: Offset) -> Lost {
 
 /// What Kafka does with a batch that is before its segment's base offset or too far past it.
 // Kafka: LogSegment.recover throws there, and LogLoader splits a segment only when its last offset is too great.
-pub(crate) const REFUSES: &str = "refuses to start: the offset is too far from those of its segment";
+pub(super) const TOO_FAR: &str = "refuses to start: the offset is too far from those of its segment";
 
 impl<'a> Walk<'a> {
     /// Maximum number of entries in `held`.
@@ -147,15 +147,13 @@ impl<'a> Walk<'a> {
         }
         let found = before.base_offset;
         let summary = format!("the batch has base offset {found}, but its neighbors imply {due}");
-        problems.push(
-            Problem::new(Code::MisnumberedBatch, file.place(before), summary)
-                .values(due.0.to_string(), found.0.to_string())
-                .kafka(if file.kind.can_hold(before.next_offset().plus(-1)) {
-                    "opens the log without an error, and reads these records at the wrong offsets"
-                } else {
-                    REFUSES
-                }),
-        );
+        let problem = Problem::new(Code::MisnumberedBatch, file.place(before), summary)
+            .values(due.0.to_string(), found.0.to_string());
+        problems.push(if file.kind.can_hold(before.next_offset().plus(-1)) {
+            problem.kafka("opens the log without an error, and reads these records at the wrong offsets")
+        } else {
+            problem.at_start(StartupEffect::Refuses, TOO_FAR)
+        });
     }
 
     /// Records the offset range of the preceding untrusted batch.
@@ -222,11 +220,12 @@ impl<'a> Walk<'a> {
             }
             Ordering::Less => {
                 let words = format!("the batch begins at offset {base}, but {next} was expected");
-                Problem::new(Code::OffsetOverlap, file.place(entry), words).kafka(if near {
-                    "opens the log without an error and reads these offsets again"
+                let problem = Problem::new(Code::OffsetOverlap, file.place(entry), words);
+                if near {
+                    problem.kafka("opens the log without an error and reads these offsets again")
                 } else {
-                    REFUSES
-                })
+                    problem.at_start(StartupEffect::Refuses, TOO_FAR)
+                }
             }
         };
         Some(Astray { at, due: next, problem: Some(problem.values(next.0.to_string(), base.0.to_string())) })

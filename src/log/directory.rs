@@ -2,13 +2,13 @@
 
 use super::chain::{Opened, check_checkpoint, check_segments, join, misdated};
 use super::checkpoint_selection::choose;
-use super::continuity::REFUSES;
+use super::continuity::TOO_FAR;
 use super::expand::Limits;
 use super::kind::{self, Content};
 use super::listing::Listing;
 use super::misnamed;
 use super::scan::{ends, scan};
-use super::search::{self, Below, METADATA_FOLDER};
+use super::search::{self, Discovery};
 use super::side_files::SideFiles;
 use super::table::Entry;
 use super::truncation_evidence::Traces;
@@ -16,7 +16,7 @@ use super::trust::{self, KafkaCut, Trust};
 use super::{FileKind, IgnoredFile, Log, LogFile, Moment, Options, Owner, deleted, follow};
 use crate::error::{Error, ErrorKind, Place, Result};
 use crate::ids::{Epoch, Offset, Position};
-use crate::problem::{Code, Fix, Lost, Problem, Problems, Severity};
+use crate::problem::{Code, Fix, Lost, Problem, Problems, Severity, StartupEffect};
 use crate::source::{BufferId, Files, Source, TOPIC_DATA, too_much};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -49,54 +49,38 @@ fn open_in(storage: &Files, path: &Path, options: &Options) -> Result<Log> {
     if Listing::take(storage, path)?.is_state() {
         return open_folder(path, path, storage, options);
     }
-    let Below { folders, closed } = search::below(storage, path)?;
-    match folders.as_slice() {
-        [one] => open_folder(path, one, storage, options).map(|log| Log { closed, ..log }),
-        [] => {
-            if let Some(folder) = without_log(storage, path) {
-                return read_folder(path, &folder, storage, options);
-            }
-            let bootstrap = path.join("bootstrap.checkpoint");
-            if storage.is_file(&bootstrap) {
-                return open_file(&bootstrap, storage, options);
-            }
-            if storage.archive().is_none() {
-                // Formatted nodes that never started have no metadata log yet.
-                match search::with_file(path, "bootstrap.checkpoint").as_slice() {
-                    [] => {}
-                    [one] => {
-                        return open_file(&one.join("bootstrap.checkpoint"), storage, options);
-                    }
-                    several => {
-                        let folders = several.to_vec();
-                        let kind = ErrorKind::SeveralMetadata { folders, closed };
-                        return Err(Error::new(kind, Place::file(path)));
-                    }
-                }
-                // Not every release leaves a bootstrap.checkpoint.
-                if super::MetaProperties::load(storage, &path.join("meta.properties"))
-                    .is_ok_and(|file| file.is_some_and(|file| file.version > 0))
-                {
-                    return read_folder(path, path, storage, options);
-                }
-            }
-            open_only_file(path, storage, options)
+    let Discovery { metadata_dirs, emptied_dirs, mut log_dirs, denied: closed, .. } = search::discover(storage, path)?;
+    log_dirs.retain(|dir| {
+        let identity = super::MetaProperties::load(storage, &dir.join("meta.properties"));
+        storage.is_file(&dir.join("bootstrap.checkpoint"))
+            || identity.is_ok_and(|file| file.is_some_and(|file| file.version > 0))
+    });
+    match (metadata_dirs.as_slice(), emptied_dirs.as_slice(), log_dirs.as_slice()) {
+        ([dir], ..) | ([], [dir], _) => open_folder(path, dir, storage, options).map(|log| Log { closed, ..log }),
+        ([], [], [dir]) => open_formatted(dir, storage, options),
+        ([], [], []) => match closed.first() {
+            Some(dir) => Err(Error::io(std::io::ErrorKind::PermissionDenied.into(), dir)),
+            None => open_only_file(path, storage, options),
+        },
+        _ => {
+            let folders = [metadata_dirs, emptied_dirs, log_dirs].into_iter().find(|dirs| !dirs.is_empty());
+            Err(Error::new(
+                ErrorKind::SeveralMetadata { folders: folders.unwrap_or_default(), closed },
+                Place::file(path),
+            ))
         }
-        _ => Err(Error::new(ErrorKind::SeveralMetadata { folders, closed }, Place::file(path))),
     }
 }
 
-/// Finds a metadata directory whose name or side files show that it once had a log.
-// Kafka: KafkaRaftLog.createLog makes a segment before quorum-state is written.
-fn without_log(storage: &Files, path: &Path) -> Option<PathBuf> {
-    let had_log = |folder: &PathBuf| {
-        folder.ends_with(METADATA_FOLDER) && storage.is_dir(folder) || storage.is_file(&folder.join("quorum-state"))
+/// Opens a log directory that has no metadata directory.
+pub(super) fn open_formatted(log_dir: &Path, storage: &Files, options: &Options) -> Result<Log> {
+    let mut log = match open_file(&log_dir.join("bootstrap.checkpoint"), storage, options) {
+        Ok(log) => return Ok(log),
+        // Not every release leaves that file, and a damaged one is reported with the other small files.
+        Err(_) => Reader::new(storage, options).finish(log_dir, None, None, Vec::new(), None)?,
     };
-    let own = [path.to_path_buf(), path.join(METADATA_FOLDER)].into_iter().find(had_log);
-    own.or_else(|| match storage.archive() {
-        Some(_) => None,
-        None => search::with_file(path, "quorum-state").into_iter().next(),
-    })
+    log.side_files = SideFiles::of_log_dir(storage, log_dir, &mut log.problems);
+    Ok(log)
 }
 
 /// Fallback when there is no metadata directory: opens an archive's only metadata file.
@@ -129,9 +113,6 @@ fn open_only_file(path: &Path, storage: &Files, options: &Options) -> Result<Log
 
 /// Advice for when the state at the requested offset or time is incomplete.
 const LATER: &str = "choose a later time or offset: the files do not have the full state at this one";
-
-/// What Kafka does with a file that is named like a segment but is not one.
-const CUTS_TO_NOTHING: &str = "truncates the whole segment at start and deletes all later segments";
 
 /// State accumulated while opening a log.
 pub(super) struct Reader<'a> {
@@ -216,21 +197,25 @@ impl<'a> Reader<'a> {
                 let words = format!("it is {}", content.words());
                 let name = path.file_name().unwrap_or_default().to_string_lossy();
                 let named = FileKind::of_name(&name);
-                self.problems.push(
+                let problem =
                     Problem::new(Code::UnreadableFile, Place::file(path), format!("the {what} is not valid: {words}"))
-                        .lost(Lost { records: None, offsets: None, bytes: Some(opened.size) })
-                        .kafka(match content {
-                            _ if want == Content::Checkpoint => {
-                                "stops when it loads the snapshot, or reads it as an empty state"
-                            }
-                            // Its offsets begin at 0.
-                            Content::Checkpoint => match named {
-                                Some(kind) if !kind.can_hold(Offset(0)) => REFUSES,
-                                _ => "opens it, and reads its records as the first offsets of the log",
-                            },
-                            _ => CUTS_TO_NOTHING,
-                        }),
-                );
+                        .lost(Lost { records: None, offsets: None, bytes: Some(opened.size) });
+                self.problems.push(match content {
+                    _ if want == Content::Checkpoint => {
+                        problem.kafka("stops when it loads the snapshot, or reads it as an empty state")
+                    }
+                    // Its offsets begin at 0.
+                    Content::Checkpoint if named.is_some_and(|kind| !kind.can_hold(Offset(0))) => {
+                        problem.at_start(StartupEffect::Refuses, TOO_FAR)
+                    }
+                    Content::Checkpoint => {
+                        problem.kafka("opens it, and reads its records as the first offsets of the log")
+                    }
+                    _ => problem.at_start(
+                        StartupEffect::Truncates,
+                        "truncates the whole segment at start and deletes all later segments",
+                    ),
+                });
                 self.pass(path, what, &words);
                 Ok(None)
             }
@@ -258,7 +243,7 @@ impl<'a> Reader<'a> {
     fn found_none(&self, path: &Path) -> bool {
         let last = self.problems.kept().last();
         last.is_some_and(|problem| {
-            problem.place.file.as_deref() == Some(path) && problem.kafka.as_deref() == Some(CUTS_TO_NOTHING)
+            problem.place.file.as_deref() == Some(path) && problem.effect == Some(StartupEffect::Truncates)
         })
     }
 

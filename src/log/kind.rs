@@ -96,7 +96,7 @@ pub(crate) fn worth(path: &Path, head: &[u8]) -> Worth {
     /// Decompression limit for classifying the first batch.
     const BATCH: u64 = 32 << 20;
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    if in_metadata_folder(path) || by_extension(&name).is_some() {
+    if in_metadata_folder(path) || by_extension(&name).is_some() || name == "server.properties" {
         return Worth::Kept;
     }
     let source = Source::new();

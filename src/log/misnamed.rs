@@ -9,9 +9,9 @@ use super::writer::{checkpoint_name, segment_name};
 use crate::bytes::Cursor;
 use crate::error::Place;
 use crate::ids::{Epoch, Offset};
-use crate::problem::{Code, Problem, Problems, Severity};
+use crate::problem::{Code, Problem, Problems, Severity, StartupEffect};
 use crate::source::Files;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Suffixes of the names that Kafka parses as an offset, up to the first dot.
 // Kafka: LogLoader, ProducerStateManager.
@@ -47,12 +47,11 @@ pub(super) fn problem(storage: &Files, folder: &Path, path: &Path, name: &str) -
     let Some(right) = right else {
         let words = format!("{name} is not named after its offset, as Kafka requires");
         let segment = Some(path).filter(|_| name.ends_with(".log")).and_then(|path| segment_in(storage, folder, path));
-        let step = match segment {
-            Some((_, right)) => format!("rename it to {right}: it is that segment of the log"),
-            None => "move it out of the directory, and keep it".to_owned(),
-        };
-        let problem = Problem::new(Code::MisnamedFile, Place::file(path), words);
-        return Some(problem.kafka("refuses to start").step(step));
+        let problem = Problem::new(Code::MisnamedFile, Place::file(path), words).kafka("refuses to start");
+        return Some(match segment {
+            Some((_, right)) => problem.misnamed(path, &right),
+            None => problem,
+        });
     };
     let taken = name.ends_with(".log") || name.ends_with(".checkpoint");
     (taken && name != right && !storage.is_file(&folder.join(&right))).then(|| {
@@ -60,7 +59,7 @@ pub(super) fn problem(storage: &Files, folder: &Path, path: &Path, name: &str) -
         Problem::new(Code::MisnamedFile, Place::file(path), words)
             .severity(Severity::Warning)
             .kafka("starts without its records")
-            .step(format!("name it {right}"))
+            .misnamed(path, &right)
     })
 }
 
@@ -75,18 +74,15 @@ fn segment_in(storage: &Files, folder: &Path, path: &Path) -> Option<(Offset, St
     (!storage.is_file(&folder.join(&right))).then_some((base, right))
 }
 
-/// Suggests a rename if a misnamed segment continues the log past `end`.
-pub(super) fn behind(storage: &Files, folder: &Path, end: Offset) -> Option<String> {
+/// A misnamed segment that continues the log past `end`, and its right name.
+pub(super) fn behind(storage: &Files, folder: &Path, end: Offset) -> Option<(PathBuf, String)> {
     let files = storage.list(folder).ok()?.into_iter();
     let ends = files.filter_map(|path| {
         let (base, right) = segment_in(storage, folder, &path).filter(|(base, _)| *base <= end)?;
         let next = end_of(storage, &path, base)?;
         (next > end).then_some((next, path, right))
     });
-    let (next, path, right) = ends.max()?;
-    let name = path.file_name()?.to_string_lossy().into_owned();
-    let hurry = if name.ends_with(".deleted") { " before the node starts, which deletes it" } else { "" };
-    Some(format!("rename {name} to {right}{hurry}: it has the log up to offset {}", next.plus(-1)))
+    ends.max().map(|(_, path, right)| (path, right))
 }
 
 /// Reports a metadata directory that does not have the name Kafka expects.
@@ -99,12 +95,12 @@ pub(super) fn renamed(storage: &Files, folder: &Path) -> Option<Problem> {
     }
     let words = format!("the metadata directory is named {}, but Kafka looks for {METADATA_FOLDER}", name.display());
     let problem = Problem::new(Code::MisnamedFile, Place::file(folder), words);
-    let step = format!("rename it to {METADATA_FOLDER}, and do not delete it: it is the metadata of this node");
-    Some(problem.kafka("refuses to start as a broker, and as a controller begins an empty log").step(step))
+    Some(
+        problem
+            .kafka("refuses to start as a broker, and as a controller begins an empty log")
+            .misnamed(folder, METADATA_FOLDER),
+    )
 }
-
-/// What Kafka does with a `.swap` segment.
-pub(crate) const SWAPS: &str = "swaps it in at start, and deletes the segments that it covers";
 
 /// Reports `.swap` segments that Kafka will swap in at start.
 // Kafka: LogLoader.load deletes those that start at or after a `.cleaned` file.
@@ -126,8 +122,7 @@ pub(super) fn swapped<'p>(folder: &Path, paths: impl Iterator<Item = &'p Path> +
         problems.push(
             Problem::new(Code::MisnamedFile, Place::file(path), words)
                 .severity(Severity::Warning)
-                .kafka(SWAPS)
-                .step("move it out of the directory before the node starts, unless the others are damaged"),
+                .at_start(StartupEffect::SwapsSegment, "swaps it in at start, and deletes the segments that it covers"),
         );
     }
     problems

@@ -39,7 +39,6 @@ mod span_crc;
 mod table;
 mod truncation_evidence;
 mod trust;
-mod without_log;
 pub mod writer;
 
 #[cfg(test)]
@@ -47,31 +46,27 @@ mod tests;
 
 pub use available_offsets::Reach;
 pub use batch::{BatchHeader, Codec, TimestampType};
-pub(crate) use chain::{HANGS, STANDS_DOWN, TAKES_FOR_END};
-pub(crate) use checkpoint_selection::WITHOUT_LEVEL;
 pub use codec::{InflateFault, inflate};
-pub(crate) use continuity::REFUSES;
 pub use file::{FileKind, LogFile};
 pub use follow::{Diverged, Follower, News};
-pub(crate) use misnamed::{SWAPS, offset_in};
+pub(crate) use misnamed::offset_in;
 pub use moment::Moment;
 pub use record::{Headers, Record, RecordFault, RecordProblem, Records};
 pub use recovery::{Recovery, Refusal, recover};
 pub use scan::control_type;
 pub(crate) use search::METADATA_FOLDER;
-pub use search::{Below, metadata_folders};
+pub use search::{Discovery, discover};
 pub use server_properties::{STATIC_VOTERS, ServerProperties, voter_ids};
 pub(crate) use side_files::EMPTY;
 pub use side_files::{LeaderEpochs, MetaProperties, PartitionMetadata, QuorumState, SideFiles, Unread};
 pub use table::{Batch, Origin};
 pub use trust::{KafkaCut, Trust};
-pub use without_log::{NoLog, nodes_without_log};
 
 use crate::error::Result;
 use crate::ids::{Offset, Position};
 use crate::problem::{Problems, Severity};
 use crate::schema::Schemas;
-use crate::source::{Archives, BufferId, Files, Lease, Opening, RecordRef, Source};
+use crate::source::{Archives, BufferId, Files, Lease, Opening, Overlay, RecordRef, Source};
 use runs::Runs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -103,6 +98,8 @@ pub struct Options {
     /// Whether the log will be followed; see [`Follower`]. The last segment is then never mapped, since the node may
     /// truncate it, and a partial batch at its end is skipped instead of reported.
     pub follow: bool,
+    /// Changes to the files that exist only in memory.
+    pub overlay: Option<Arc<Overlay>>,
 }
 
 /// Which snapshot of a directory the records of the log are applied to.
@@ -124,7 +121,11 @@ pub enum Base {
 impl Options {
     /// Resolves a path to the disk or an archive.
     pub(crate) fn storage(&self, path: &Path) -> Result<Files> {
-        Files::of(path, &self.archives, self.opening, self.max_expanded, kind::worth)
+        let resolve = |path| Files::of(path, &self.archives, self.opening, self.max_expanded, kind::worth);
+        let Some(overlay) = &self.overlay else { return resolve(path) };
+        // The path may exist only in the overlay.
+        let base = path.ancestors().find_map(|path| resolve(path).ok()).unwrap_or_default();
+        Ok(Files::Overlay(Arc::new(base), Arc::clone(overlay)))
     }
 }
 
@@ -141,6 +142,7 @@ impl Default for Options {
             schemas: None,
             assume_compatible: false,
             follow: false,
+            overlay: None,
         }
     }
 }
@@ -220,6 +222,14 @@ impl Log {
         directory::open(path, options)
     }
 
+    /// Opens a log directory that has no metadata directory. The log is empty, or has what formatting wrote.
+    ///
+    /// # Errors
+    /// When the path does not exist.
+    pub fn open_formatted(log_dir: &Path, options: &Options) -> Result<Self> {
+        directory::open_formatted(log_dir, &options.storage(log_dir)?, options)
+    }
+
     /// Reopens the same path with a different last offset or base.
     ///
     /// # Errors
@@ -272,6 +282,13 @@ impl Log {
     /// Segments and snapshots that were found but ignored.
     pub fn passed_over(&self) -> &[IgnoredFile] {
         &self.passed_over
+    }
+
+    /// The finished snapshots of the directory, the base first.
+    pub fn snapshot_paths(&self) -> impl Iterator<Item = &Arc<Path>> {
+        let all =
+            self.checkpoint().map(LogFile::path).into_iter().chain(self.passed_over.iter().map(|file| &file.path));
+        all.filter(|path| matches!(FileKind::of_finished_checkpoint(path), Some(FileKind::Checkpoint { .. })))
     }
 
     /// Whether the directory has snapshots other than the base.

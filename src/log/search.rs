@@ -1,19 +1,37 @@
-//! Finds metadata directories below a log directory, a node's directory, or a directory of nodes.
+//! Finds metadata directories, log directories and what belongs to them, on disk and in archives alike.
 
+use super::FileKind;
 use super::directory::peek;
 use super::kind::Content;
 use super::listing::Listing;
 use super::side_files::{METADATA_TOPIC, partition_id};
-use super::{FileKind, Options};
 use crate::error::{Error, Result};
-use crate::source::{Archive, Files};
-use std::collections::BTreeSet;
+use crate::source::{Entry, EntryKind, Files};
+use std::collections::{BTreeSet, VecDeque};
 use std::ffi::OsStr;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 /// The name that Kafka gives the directory.
 pub(crate) const METADATA_FOLDER: &str = "__cluster_metadata-0";
+
+/// Files that only a log directory has.
+// Kafka: MetaPropertiesEnsemble, LogManager, ReplicaManager, CleanShutdownFileHandler.
+const LOG_DIR_FILES: [&str; 7] = [
+    "meta.properties",
+    "bootstrap.checkpoint",
+    "recovery-point-offset-checkpoint",
+    "log-start-offset-checkpoint",
+    "replication-offset-checkpoint",
+    "cleaner-offset-checkpoint",
+    ".kafka_cleanshutdown",
+];
+
+const ARCHIVE_SUFFIXES: [&str; 5] = [".tar", ".tgz", ".tar.gz", ".tar.zst", ".zip"];
+
+/// Support bundles are deep, but a search that was started at `/` has to end.
+const MAX_DIRECTORIES: usize = 50_000;
+const MAX_DEPTH: u32 = 32;
 
 pub(crate) fn is_metadata_name(name: &OsStr) -> bool {
     name.as_encoded_bytes().starts_with(b"__cluster_metadata-")
@@ -25,182 +43,144 @@ pub(crate) fn is_topic(storage: &Files, folder: &Path) -> bool {
         && partition_id(storage, folder).is_some_and(|id| id != METADATA_TOPIC)
 }
 
-/// Whether a directory directly contains metadata segments or snapshots.
-pub(crate) fn holds_metadata(storage: &Files, folder: &Path) -> bool {
-    holds(storage, folder) == Holds::Metadata
+/// Whether a directory directly contains metadata segments or snapshots, by its name or by the content of one of them.
+/// A file that the user may not read counts, so that opening the directory reports it.
+pub(crate) fn holds_metadata(storage: &Files, dir: &Path) -> bool {
+    let Ok(listing) = Listing::take(storage, dir) else { return false };
+    if !listing.is_state() || is_topic(storage, dir) {
+        return false;
+    }
+    let mut first =
+        listing.checkpoints.iter().map(|c| &c.2).take(1).chain(listing.segments.iter().map(|s| &s.1).take(1));
+    dir.file_name().is_some_and(is_metadata_name)
+        || first.any(|path| match peek(storage, path) {
+            Ok(content) => matches!(content, Content::Segment | Content::Checkpoint),
+            Err(error) => error.denied().is_some(),
+        })
 }
 
-/// What a directory directly holds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Holds {
-    /// Segments or snapshots of a metadata log: by the directory's name, or by the content of one of them.
-    Metadata,
-    /// No metadata files.
-    Other,
-    /// Permission denied.
-    Closed,
-}
-
-fn holds(storage: &Files, folder: &Path) -> Holds {
-    let listing = match Listing::take(storage, folder) {
-        Ok(listing) => listing,
-        Err(error) if error.denied().is_some() => return Holds::Closed,
-        Err(_) => return Holds::Other,
-    };
-    if !listing.is_state() || is_topic(storage, folder) {
-        return Holds::Other;
-    }
-    // The current directory's own name is not in the path ".".
-    if folder.file_name().is_some_and(is_metadata_name) {
-        return Holds::Metadata;
-    }
-    let checkpoints = listing.checkpoints.iter().map(|c| &c.2);
-    let segments = listing.segments.iter().map(|s| &s.1);
-    let mut holds = Holds::Other;
-    for path in checkpoints.take(1).chain(segments.take(1)) {
-        match peek(storage, path) {
-            Ok(Content::Segment | Content::Checkpoint) => return Holds::Metadata,
-            Err(error) if error.denied().is_some() => holds = Holds::Closed,
-            _ => {}
-        }
-    }
-    holds
-}
-
-/// The result of a search for metadata directories.
+/// What a search found. Each list is sorted, and has no two paths that lead to the same place.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Below {
-    /// The metadata directories, in the order of their names.
-    pub folders: Vec<PathBuf>,
-    /// Directories that the current user cannot read, which may contain metadata.
-    pub closed: Vec<PathBuf>,
+pub struct Discovery {
+    /// Directories with metadata segments or snapshots.
+    pub metadata_dirs: Vec<PathBuf>,
+    /// Metadata directories, by their name or their small files, that have neither.
+    pub emptied_dirs: Vec<PathBuf>,
+    /// Directories as `log.dirs` names them.
+    pub log_dirs: Vec<PathBuf>,
+    /// Snapshots outside all of these.
+    pub files: Vec<PathBuf>,
+    /// Files that are named like archives. They were not searched.
+    pub archives: Vec<PathBuf>,
+    /// Files named `server.properties`.
+    pub configs: Vec<PathBuf>,
+    /// Directories that the current user cannot list, which may contain more.
+    pub denied: Vec<PathBuf>,
 }
 
-/// Finds metadata directories: the path itself, or else its children and grandchildren and those in log directories up
-/// to three levels down. Archives are searched to any depth.
+impl Discovery {
+    fn lists(&mut self) -> [&mut Vec<PathBuf>; 7] {
+        let Self { metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, denied } = self;
+        [metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, denied]
+    }
+
+    pub fn append(&mut self, mut other: Self) {
+        self.lists().into_iter().zip(other.lists()).for_each(|(own, more)| own.append(more));
+    }
+
+    /// Whether it has metadata or a log directory.
+    pub fn has_nodes(&self) -> bool {
+        [&self.metadata_dirs, &self.emptied_dirs, &self.log_dirs, &self.files].iter().any(|list| !list.is_empty())
+    }
+
+    /// Records what a directory is, and returns those of its subdirectories that may hold more.
+    fn classify(&mut self, storage: &Files, dir: &Path, entries: Vec<Entry>) -> Vec<Entry> {
+        let name = |entry: &Entry| entry.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let has = |wanted: &str| entries.iter().any(|entry| entry.path.ends_with(wanted));
+        if entries.iter().any(|entry| FileKind::of_name(&name(entry)).is_some()) && holds_metadata(storage, dir) {
+            self.metadata_dirs.push(dir.into());
+            return Vec::new();
+        }
+        // Kafka: KafkaRaftLog.createLog makes a segment before quorum-state is written.
+        if dir.ends_with(METADATA_FOLDER) || has("quorum-state") {
+            self.emptied_dirs.push(dir.into());
+            return Vec::new();
+        }
+        let is_new_disk = entries.len() == 1 && has("lost+found");
+        let has_own_files = LOG_DIR_FILES.iter().any(|name| has(name));
+        let is_dir = |entry: &Entry| {
+            entry.kind == EntryKind::Folder || entry.kind == EntryKind::Link && storage.is_dir(&entry.path)
+        };
+        let (mut dirs, files): (Vec<Entry>, Vec<Entry>) = entries.into_iter().partition(is_dir);
+        dirs.retain(|entry| !entry.path.ends_with("lost+found"));
+        let count = dirs.len();
+        dirs.retain(|entry| {
+            // A broker has thousands of partitions, so the name and one lookup have to do.
+            let name = name(entry);
+            let is_named = name.rsplit_once('-').is_some_and(|(_, number)| number.parse::<u32>().is_ok());
+            let is_partition = is_named && !is_metadata_name(name.as_ref()) && {
+                let has = |file| storage.is_file(&entry.path.join(file));
+                if has_own_files {
+                    !has("quorum-state")
+                        && !has("meta.properties")
+                        && !storage.is_dir(&entry.path.join(METADATA_FOLDER))
+                } else {
+                    is_topic(storage, &entry.path)
+                }
+            };
+            !is_partition
+        });
+        let is_log_dir = has_own_files || is_new_disk || dirs.len() < count;
+        self.log_dirs.extend(is_log_dir.then(|| dir.to_owned()));
+        for entry in files {
+            let name = name(&entry);
+            if name == "server.properties" {
+                self.configs.push(entry.path);
+            } else if !is_log_dir
+                && name.ends_with(".checkpoint")
+                && matches!(peek(storage, &entry.path), Ok(Content::Checkpoint))
+            {
+                self.files.push(entry.path);
+            } else if !is_log_dir
+                && storage.archive().is_none()
+                && ARCHIVE_SUFFIXES.iter().any(|end| name.ends_with(end))
+            {
+                self.archives.push(entry.path);
+            }
+        }
+        dirs
+    }
+}
+
+/// Searches a directory and everything below it. Links are followed, but a path without one is preferred.
 ///
 /// # Errors
-/// When the path cannot be listed, or nothing is found and some directories are inaccessible.
-pub fn metadata_folders(path: &Path, options: &Options) -> Result<Below> {
-    let storage = options.storage(path)?;
-    if holds_metadata(&storage, path) {
-        return Ok(Below { folders: vec![path.into()], closed: Vec::new() });
-    }
-    below(&storage, path)
-}
-
-/// Searches below a path that is not itself a metadata directory.
-pub(crate) fn below(storage: &Files, path: &Path) -> Result<Below> {
-    if let Some(archive) = storage.archive() {
-        return Ok(Below { folders: below_in(archive, storage, path), closed: Vec::new() });
-    }
-    let mut found = Below::default();
-    walk(path, 0, &mut found).map_err(|e| Error::io(e, path))?;
-    found.folders = once(path, found.folders);
-    match found.closed.first() {
-        Some(closed) if found.folders.is_empty() => Err(Error::io(std::io::ErrorKind::PermissionDenied.into(), closed)),
-        _ => Ok(found),
-    }
-}
-
-/// Removes duplicates caused by symlinks and symlink cycles, preferring paths without symlinks.
-fn once(path: &Path, folders: Vec<PathBuf>) -> Vec<PathBuf> {
-    let real = |folder: &Path| folder.canonicalize().ok();
-    let top = real(path);
-    let is_direct = |folder: &PathBuf| {
-        let below = folder.strip_prefix(path).ok();
-        real(folder).is_some_and(|real| top.as_ref().zip(below).is_some_and(|(top, below)| top.join(below) == real))
-    };
-    let (direct, links): (Vec<PathBuf>, Vec<_>) = folders.into_iter().partition(is_direct);
-    let mut known = BTreeSet::new();
-    let new = |folder: &PathBuf| real(folder).is_none_or(|real| known.insert(real));
-    let mut folders: Vec<PathBuf> = direct.into_iter().chain(links).filter(new).collect();
-    folders.sort();
-    folders
-}
-
-/// Finds the directories on disk that contain the file `name`, from `folder` down to the metadata search depth.
-pub(crate) fn with_file(folder: &Path, name: &str) -> Vec<PathBuf> {
-    let mut found = Vec::new();
-    let mut level = vec![folder.to_path_buf()];
-    for depth in 0..=DEPTH.saturating_add(1) {
-        let mut below = Vec::new();
-        for folder in level {
-            if folder.join(name).is_file() {
-                found.push(folder);
-            } else if depth <= DEPTH
-                && let Ok(entries) = std::fs::read_dir(&folder)
-            {
-                let paths = entries.filter_map(std::io::Result::ok).map(|entry| entry.path());
-                below.extend(paths.filter(|path| path.is_dir()));
-            }
-        }
-        level = below;
-    }
-    once(folder, found)
-}
-
-/// In an archive nothing needs to be searched: all names are known.
-fn below_in(archive: &Archive, storage: &Files, path: &Path) -> Vec<PathBuf> {
-    let mut folders = BTreeSet::new();
-    for file in archive.files().filter(|file| file.starts_with(path)) {
-        let name = file.file_name().unwrap_or_default().to_string_lossy();
-        if let (Some(_), Some(folder)) = (FileKind::of_name(&name), file.parent())
-            && !folders.contains(folder)
-        {
-            folders.insert(folder.to_path_buf());
-        }
-    }
-    let folders = folders.into_iter();
-    folders.filter(|f| holds_metadata(storage, f)).collect()
-}
-
-/// A metadata directory with any name is found two levels down. Deeper ones (under cluster, node and log directories)
-/// need the standard name, which avoids listing deeper directories.
-const DEPTH: u32 = 2;
-
-fn walk(folder: &Path, depth: u32, found: &mut Below) -> std::io::Result<()> {
-    let mut folders = Vec::new();
-    let mut is_log_dir = false;
-    for entry in std::fs::read_dir(folder)?.filter_map(std::io::Result::ok) {
-        is_log_dir |= entry.file_name() == "meta.properties";
-        // A symlink may point to a directory. Without search permission here, only the entry type is available.
-        let is_folder = match entry.file_type() {
-            Ok(kind) if kind.is_symlink() => entry.path().is_dir(),
-            kind => kind.is_ok_and(|kind| kind.is_dir()),
-        };
-        if is_folder {
-            folders.push(entry.path());
-        }
-    }
-    folders.sort();
-    for path in folders {
-        let named = path.file_name().is_some_and(is_metadata_name);
-        // A log directory's other subdirectories are all topics, and every disk has a lost+found.
-        let matters = !is_log_dir && !path.ends_with("lost+found");
-        if depth == DEPTH && !named {
-            let below = path.join(METADATA_FOLDER);
-            match below.metadata() {
-                Ok(below) if !below.is_dir() || !matters => {}
-                Ok(_) if holds(&Files::Disk, &below) != Holds::Other => found.folders.push(below),
-                Err(error) if matters && error.kind() == ErrorKind::PermissionDenied => {
-                    found.closed.push(path);
-                }
-                _ => {}
-            }
+/// When `path` itself cannot be listed.
+pub fn discover(storage: &Files, path: &Path) -> Result<Discovery> {
+    let mut found = Discovery::default();
+    let (mut direct, mut links) = (VecDeque::from([(path.to_owned(), 0u32)]), VecDeque::new());
+    let mut seen = BTreeSet::new();
+    while let Some((dir, depth)) = direct.pop_front().or_else(|| links.pop_front()) {
+        if depth > MAX_DEPTH || seen.len() >= MAX_DIRECTORIES || !seen.insert(storage.canonical(&dir)) {
             continue;
         }
-        match holds(&Files::Disk, &path) {
-            Holds::Metadata => found.folders.push(path),
-            // Opening it will report the permission error.
-            Holds::Closed if named => found.folders.push(path),
-            Holds::Closed if matters => found.closed.push(path),
-            Holds::Other if depth < DEPTH => {
-                // Ignore a directory that was deleted in the meantime.
-                let _ = walk(&path, depth.saturating_add(1), found);
+        match storage.entries(&dir) {
+            Ok(entries) => {
+                let mut below = found.classify(storage, &dir, entries);
+                below.sort_by(|a, b| a.path.cmp(&b.path));
+                for entry in below {
+                    let queue = if entry.kind == EntryKind::Link { &mut links } else { &mut direct };
+                    queue.push_back((entry.path, depth.saturating_add(1)));
+                }
             }
-            Holds::Closed | Holds::Other => {}
+            Err(error) if depth == 0 => return Err(Error::io(error, path)),
+            // Opening it will report the error.
+            Err(_) if dir.file_name().is_some_and(is_metadata_name) => found.metadata_dirs.push(dir),
+            Err(error) if error.kind() == ErrorKind::PermissionDenied => found.denied.push(dir),
+            // It was deleted in the meantime.
+            Err(_) => {}
         }
     }
-    Ok(())
+    found.lists().into_iter().for_each(|list| list.sort());
+    Ok(found)
 }

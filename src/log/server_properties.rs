@@ -1,9 +1,9 @@
 //! A node's `server.properties`, for settings that are not in the log.
 
 use crate::error::{Error, ErrorKind, Place, Result};
+use crate::source::Files;
 use crate::text::properties;
 use std::collections::BTreeMap;
-use std::io::Read as _;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -26,15 +26,16 @@ impl ServerProperties {
     /// # Errors
     /// When it cannot be read, or is not a properties file.
     pub fn read(path: &Path) -> Result<Self> {
+        Self::load(&Files::Disk, path)
+    }
+
+    /// Like [`Self::read`], also from an archive.
+    ///
+    /// # Errors
+    /// When it cannot be read, or is not a properties file.
+    pub fn load(files: &Files, path: &Path) -> Result<Self> {
         let io = |error| Error::new(ErrorKind::Io(error), Place::file(path));
-        // Opening a pipe could block forever.
-        if !path.metadata().map_err(io)?.is_file() {
-            return Err(io(std::io::Error::other("not a regular file")));
-        }
-        let mut bytes = Vec::new();
-        let file = std::fs::File::open(path).map_err(io)?;
-        let mut limited = file.take(LIMIT.saturating_add(1));
-        limited.read_to_end(&mut bytes).map_err(io)?;
+        let (bytes, _) = files.head(path, LIMIT.saturating_add(1)).map_err(io)?;
         let parsed = if bytes.len() as u64 > LIMIT {
             Err(format!("more than {LIMIT} bytes"))
         } else {
@@ -46,6 +47,12 @@ impl ServerProperties {
         };
         let not_one = |what| io(std::io::Error::new(std::io::ErrorKind::InvalidData, what));
         Ok(Self { path: path.into(), all: parsed.map_err(not_one)? })
+    }
+
+    /// `metadata.log.dir` if it is set, then `log.dirs`.
+    pub fn log_dirs(&self) -> Vec<&Path> {
+        let lists = [self.get("metadata.log.dir"), self.get("log.dirs").or_else(|| self.get("log.dir"))];
+        lists.into_iter().flatten().flat_map(|list| list.split(',')).map(|dir| Path::new(dir.trim())).collect()
     }
 
     /// Its keys, in order.

@@ -3,7 +3,7 @@
 use super::BatchHeader;
 use crate::error::{Denied, Place};
 use crate::ids::{Epoch, NodeId, Offset, Uuid};
-use crate::problem::{Code, Fix, Problem, Problems, Severity};
+use crate::problem::{Code, Problem, Problems, Severity};
 use crate::source::Files;
 use crate::text::properties;
 use serde_json::Value;
@@ -116,8 +116,8 @@ impl PartitionMetadata {
 }
 
 impl LeaderEpochs {
-    /// Reads the file in a metadata directory. Returns `None` if it is absent.
-    pub(super) fn load(storage: &Files, folder: &Path) -> Result<Option<Self>, Unread> {
+    /// Reads the file in the directory of a partition. Returns `None` if it is absent.
+    pub(crate) fn load(storage: &Files, folder: &Path) -> Result<Option<Self>, Unread> {
         parsed(storage, &folder.join("leader-epoch-checkpoint"), leader_epochs).transpose()
     }
 }
@@ -146,6 +146,15 @@ impl SideFiles {
             quorum_state: read(storage, &folder.join("quorum-state"), problems, quorum_state),
             leader_epochs: read(storage, &folder.join("leader-epoch-checkpoint"), problems, leader_epochs),
             partition_metadata: topic_id(storage, folder, problems),
+        }
+    }
+
+    /// Reads the side files of a log directory that has no metadata directory.
+    pub(crate) fn of_log_dir(storage: &Files, log_dir: &Path, problems: &mut Problems) -> Self {
+        read(storage, &log_dir.join("bootstrap.checkpoint"), problems, bootstrap);
+        Self {
+            meta_properties: read(storage, &log_dir.join("meta.properties"), problems, meta_properties),
+            ..Self::default()
         }
     }
 
@@ -232,18 +241,7 @@ fn read<T>(
 fn refused(path: &Path, words: String) -> Problem {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let problem = Problem::new(Code::BadSideFile, Place::file(path), words).kafka("refuses to start");
-    match &*name {
-        // Without it a node forgets whom it voted for.
-        "quorum-state" => problem
-            .step_when(Fix::LED, "move quorum-state away, then start this node")
-            .step_when(Fix::LEADERLESS, "stop all controllers, move this quorum-state away, then start them")
-            .step_when(Fix::ALONE, "move quorum-state away, then start this node"),
-        "meta.properties" => problem.step(IDENTITY),
-        "bootstrap.checkpoint" => {
-            problem.step("delete bootstrap.checkpoint: it matters only for a cluster without records")
-        }
-        _ => problem.step(format!("delete {name}: Kafka writes a new one")),
-    }
+    if name == "meta.properties" { problem.step(IDENTITY) } else { problem }
 }
 
 /// Reports a missing `meta.properties` if other files show that this is a complete log directory.
@@ -290,6 +288,9 @@ const OF_LOG_DIRS: [&str; 4] =
 /// Validates `bootstrap.checkpoint`, which a node reads at every start regardless of its role and log.
 // Kafka: BootstrapDirectory.read; BatchFileReader checks no CRC, and treats a truncated last batch as EOF.
 fn bootstrap(_: Arc<Path>, bytes: &[u8]) -> Parsed<()> {
+    if !bytes.is_empty() && bytes.iter().all(|byte| *byte == 0) {
+        return Err("it has nothing but zeros".into());
+    }
     let (mut rest, mut has_level) = (bytes, false);
     while let Ok(header) = BatchHeader::parse(rest) {
         let Some((batch, after)) = rest.split_at_checked(header.length as usize) else { break };

@@ -77,8 +77,8 @@ impl Traces {
         };
         let mut tell = |file: &Path, words: String, lost: Option<Lost>| {
             let mut problem = Problem::new(Code::MissingEnd, Place::file(file), words);
-            if let Some(segment) = misnamed::behind(storage, folder, end) {
-                problem = problem.step(segment);
+            if let Some((path, right)) = misnamed::behind(storage, folder, end) {
+                problem = problem.misnamed(&path, &right);
             }
             if lost.is_none() && !is_gone {
                 problem = problem.severity(Severity::Warning);

@@ -8,10 +8,9 @@ use crate::error::Place;
 use crate::ids::{NodeId, Uuid};
 use crate::image::{Image, State};
 use crate::kafka::levels;
-use crate::problem::{Code, Problem, Problems, Severity};
-use crate::text::{Thousands, listed, named};
+use crate::problem::{Code, Problem, Problems, Severity, StartupEffect};
+use crate::text::{Thousands, listed};
 use std::collections::BTreeMap;
-use std::path::Path;
 
 /// The roles of a node in the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -40,45 +39,13 @@ impl Roles {
     }
 }
 
-named! {
-    /// The status of the directory id in the metadata.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub enum Standing {
-        /// The broker registered it.
-        Registered = "registered",
-        Voter = "voter",
-        /// The node is known, but has not registered this directory.
-        Unregistered = "unregistered",
-        /// The node is not known.
-        UnknownNode = "unknown-node",
-        /// Unknown: the directory has no id, the metadata lists none for its node, or there is no metadata.
-        Untold = "untold",
-    }
-}
-
-/// Looks up a node's log directory in the image.
-pub(super) fn standing(image: &Image, node: Option<i32>, dir: &LogDir) -> Standing {
-    let Some(node) = node else {
-        return Standing::Untold;
-    };
-    let roles = Roles::of(image, node);
-    if !roles.any() && known_by_registration(image) {
-        return Standing::UnknownNode;
-    }
-    let Some(id) = dir.id() else {
-        return Standing::Untold;
-    };
+/// Whether a broker's log directory is not among those that it registered.
+fn is_unregistered(image: &Image, node: i32, dir: &LogDir) -> bool {
     let registered = registered(image, node);
-    if registered.contains(&id) {
-        return Standing::Registered;
-    }
-    match voter_directory(image, node) {
-        Some(voter) if voter == id => Standing::Voter,
-        // A dedicated metadata.log.dir is not in the broker's log.dirs.
-        _ if dir.metadata.is_some() && dir.folders.is_empty() => Standing::Untold,
-        _ if registered.is_empty() => Standing::Untold,
-        _ => Standing::Unregistered,
-    }
+    // A dedicated metadata.log.dir is not in the broker's log.dirs.
+    let is_metadata_only = dir.metadata.is_some() && dir.folders.is_empty();
+    let is_known = |id| registered.contains(&id) || voter_directory(image, node) == Some(id);
+    !registered.is_empty() && !is_metadata_only && dir.id().is_some_and(|id| !is_known(id))
 }
 
 /// Whether every node should appear in the image: controllers register from 3.7-IV0 on, and leader changes list voters.
@@ -109,42 +76,30 @@ pub(super) fn wants_ids(image: Option<&Image>) -> bool {
 
 const REFUSES: &str = "refuses to start with these log directories";
 
-/// Compares a node's log directories with each other and with the expected ids. Returns whether the node can start.
+/// Compares a node's log directories with each other and with the expected cluster id.
 // Kafka: MetaPropertiesEnsemble.verify, KafkaRaftServer.initializeLogDirs.
-pub(super) fn ensemble(
-    dirs: &[&LogDir],
-    given: Option<i32>,
-    cluster: Option<&str>,
-    wants_ids: bool,
-    problems: &mut Problems,
-) -> bool {
-    let mut starts = true;
+pub(super) fn ensemble(dirs: &[&LogDir], cluster: Option<&str>, wants_ids: bool, problems: &mut Problems) {
     let first = dirs.iter().find_map(|dir| dir.properties()?.cluster_id.as_deref());
     let cluster = cluster.or(first);
-    let mut metadata: Option<&Path> = None;
+    let mut by_id: BTreeMap<Uuid, &LogDir> = BTreeMap::new();
     for dir in dirs {
-        let name = dir.path.file_name().unwrap_or_default().display();
-        if let Some(path) = &dir.metadata
-            && let Some(other) = metadata.replace(path)
-        {
-            starts = false;
-            let words = "two log directories of one node have a metadata log";
-            problems.push(
-                Problem::new(Code::IdentityMismatch, Place::file(path.as_path()), words)
-                    .against(Place::file(other), "the other one")
-                    .kafka("refuses to start: the metadata log is allowed only in metadata.log.dir"),
-            );
+        let name = dir.path.display();
+        if let Some((id, other)) = dir.id().and_then(|id| Some((id, by_id.insert(id, dir)?))) {
+            let summary = format!("two log directories have the directory.id {id}: one began as a copy of the other");
+            let problem =
+                Problem::new(Code::IdentityMismatch, at(dir), summary).against(at(other), "the same directory.id");
+            problems.push(problem.at_start(StartupEffect::Refuses, REFUSES));
         }
         let properties = match &dir.identity {
             Ok(Some(properties)) => properties,
             Ok(None) => {
-                starts = false;
                 let words = format!("log directory {name} has no meta.properties");
                 problems.push(match dir.folders.is_empty() && dir.metadata.is_none() {
                     true => Problem::new(Code::NoIdentity, Place::file(&*dir.path), words)
-                        .kafka("refuses to start until kafka-storage.sh has formatted it")
-                        .step("if the disk is new: kafka-storage.sh format --ignore-formatted, with the cluster.id"),
-                    false => Problem::new(Code::NoIdentity, Place::file(&*dir.path), words).kafka("refuses to start"),
+                        .at_start(StartupEffect::Refuses, "refuses to start until kafka-storage.sh has formatted it")
+                        .step("if the disk is new: format it with kafka-storage.sh, with the cluster.id and the option --ignore-formatted"),
+                    false => Problem::new(Code::NoIdentity, Place::file(&*dir.path), words)
+                        .at_start(StartupEffect::Refuses, "refuses to start"),
                 });
                 continue;
             }
@@ -164,19 +119,16 @@ pub(super) fn ensemble(
             }
         };
         let mut mismatch = |words: &str, expected: String, found: String| {
-            starts = false;
             let words = format!("log directory {name} {words}");
-            problems.push(Problem::new(Code::IdentityMismatch, at(dir), words).values(expected, found).kafka(REFUSES));
+            problems.push(
+                Problem::new(Code::IdentityMismatch, at(dir), words)
+                    .values(expected, found)
+                    .at_start(StartupEffect::Refuses, REFUSES),
+            );
         };
         match (cluster, properties.cluster_id.as_deref()) {
             (Some(expected), Some(found)) if expected != found => {
                 mismatch("belongs to another cluster", format!("cluster.id {expected}"), format!("cluster.id {found}"))
-            }
-            _ => {}
-        }
-        match (given, dir.node()) {
-            (Some(expected), Some(found)) if expected != found => {
-                mismatch("belongs to another node", format!("node.id {expected}"), format!("node.id {found}"))
             }
             _ => {}
         }
@@ -192,46 +144,19 @@ pub(super) fn ensemble(
             ),
         }
     }
-    starts
 }
 
-/// Reports duplicate directory ids, within or across nodes. Returns the nodes that refuse to start as a result.
-pub(super) fn repeated_ids(dirs: &[LogDir], nodes: &[Option<i32>], problems: &mut Problems) -> Vec<Option<i32>> {
-    let mut refusing = Vec::new();
-    let mut seen: BTreeMap<Uuid, (&LogDir, Option<i32>)> = BTreeMap::new();
-    for (dir, node) in dirs.iter().zip(nodes) {
-        let Some(id) = dir.id() else { continue };
-        let Some((other, of)) = seen.insert(id, (dir, *node)) else {
-            continue;
-        };
-        let kafka = if of == *node {
-            refusing.push(of);
-            REFUSES
-        } else {
-            "refuses the second broker's registration: a directory belongs to one broker"
-        };
-        let words = format!("two log directories have the directory.id {id}: one began as a copy of the other");
-        problems.push(
-            Problem::new(Code::IdentityMismatch, at(dir), words)
-                .against(at(other), "the same directory.id")
-                .kafka(kafka),
-        );
-    }
-    refusing
-}
-
-/// Compares a node's log directories with its registrations and the voters. Returns whether a broker can register with
-/// them.
+/// Compares a node's log directories with its registrations and the voters.
 pub(super) fn registration(
     state: &State,
     node: i32,
     dirs: &[&LogDir],
     elsewhere: &BTreeMap<Uuid, Elsewhere>,
     problems: &mut Problems,
-) -> bool {
+) {
     let image = state.image();
     let Some(first) = dirs.first() else {
-        return true;
+        return;
     };
     // Kafka: ClusterControlManager.registerBroker refuses a directory of another broker.
     let owned = |id: Uuid| {
@@ -249,13 +174,13 @@ pub(super) fn registration(
     }
     // With another broker's disk here, the missing directories are in another machine too.
     if dirs.iter().any(|dir| is_foreign(dir)) {
-        return false;
+        return;
     }
     if !Roles::of(image, node).any() {
         let was_voter =
             image.quorum().voter_history().iter().flat_map(|set| &set.voters).any(|voter| voter.id.0 == node);
         if !was_voter && known_by_registration(image) && image.log().missing().is_none() {
-            let words = format!("node {node} is not a registered broker or controller, and not a voter");
+            let words = format!("node.id {node} belongs to no registered broker or controller, and to no voter");
             problems.push(
                 Problem::new(Code::UnregisteredNode, at(first), words)
                     .values(known_nodes(image), format!("node.id {node}"))
@@ -265,10 +190,10 @@ pub(super) fn registration(
                     ),
             );
         }
-        return true;
+        return;
     }
     for dir in dirs {
-        if standing(image, Some(node), dir) != Standing::Unregistered {
+        if !is_unregistered(image, node, dir) {
             continue;
         }
         let id = dir.id().map_or_else(String::new, |id| id.to_string());
@@ -306,7 +231,6 @@ pub(super) fn registration(
             None => problem,
         });
     }
-    true
 }
 
 /// Lists the first few registered brokers and controllers.

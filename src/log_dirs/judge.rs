@@ -13,7 +13,6 @@ use crate::log::EMPTY;
 use crate::text::named;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::PathBuf;
-use std::sync::Arc;
 
 named! {
     /// The classification of a partition directory.
@@ -84,9 +83,11 @@ pub struct Judgement {
 }
 
 /// A replica that should be in a log directory and is not.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
 pub struct Missing {
-    pub topic: Arc<str>,
+    pub topic: String,
     pub topic_id: Uuid,
     pub partition: i32,
     /// The directory that it is assigned to; may be a reserved id.
@@ -96,6 +97,7 @@ pub struct Missing {
     /// Whether a future replica replaces it at the next start.
     pub copy: bool,
     /// A `-stray` or `-delete` directory that still has its data.
+    #[serde(skip)]
     pub aside: Option<(PathBuf, Suffix)>,
 }
 
@@ -114,6 +116,7 @@ pub(super) struct Judged {
     pub(super) folders: Vec<Vec<Judgement>>,
     pub(super) missing: Vec<Missing>,
     pub(super) elsewhere: BTreeMap<Uuid, Elsewhere>,
+    pub(super) last_copies: Vec<(Uuid, i32)>,
 }
 
 /// Checks the log directories of one node.
@@ -290,24 +293,24 @@ impl Judged {
                 if present.contains(&key) || named.contains(&(&**topic.name(), partition.id())) {
                     continue;
                 }
+                let refill = restart.refill(topic, &view);
+                if refill == Refill::Lost && view.replicas.len() > 1 && !copies.contains(&key) {
+                    self.last_copies.push(key);
+                }
                 if !here.contains(&directory) && registered.contains(&directory) {
                     let elsewhere = self.elsewhere.entry(directory).or_default();
                     elsewhere.count = elsewhere.count.saturating_add(1);
-                    if elsewhere.last_copies.len() < NAMED && restart.refill(topic, &view) == Refill::Lost {
+                    if elsewhere.last_copies.len() < NAMED && refill == Refill::Lost {
                         elsewhere.last_copies.push(format!("{}-{}", topic.name(), partition.id()));
                     }
                     continue;
                 }
-                // The replica may be in a log directory that could not be read.
-                if dirs.iter().any(|dir| dir.is_closed) {
-                    continue;
-                }
                 self.missing.push(Missing {
-                    topic: topic.name().clone(),
+                    topic: topic.name().to_string(),
                     topic_id: topic.id(),
                     partition: partition.id(),
                     directory,
-                    refill: restart.refill(topic, &view),
+                    refill,
                     copy: copies.contains(&key),
                     aside: aside.get(&key).cloned(),
                 });

@@ -2,7 +2,7 @@
 
 use crate::ids::{Offset, Uuid};
 use crate::image::{Change, State};
-use crate::log::{Base, Log, Origin};
+use crate::log::{Log, Origin};
 use crate::problem::{Code, Problem, Severity};
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -24,8 +24,8 @@ pub struct Known {
 }
 
 impl Known {
-    /// Reads a log. Only deletions in replayed records are seen, so [`Base::Earliest`] finds the most.
-    pub fn read(log: Arc<Log>) -> Self {
+    /// Adds to `state` the deletions in a log. Only those in replayed records are seen, so the earliest base finds the most.
+    pub fn read(log: Arc<Log>, state: State) -> Self {
         let mut removed = HashMap::new();
         let past = State::read_watched(Arc::clone(&log), &mut |by, change| {
             if let Change::TopicRemoved { before, .. } = change {
@@ -34,8 +34,6 @@ impl Known {
             }
         });
         let is_whole = is_whole(&past);
-        let newest = log.again(log.until(), Base::Newest).ok().filter(|_| log.has_other_checkpoints());
-        let state = newest.map_or(past, |newest| State::read(Arc::new(newest)));
         Self { state, removed, is_whole }
     }
 

@@ -1,31 +1,13 @@
 //! Reads a log directory's identity and partition directories from disk, without consulting the metadata.
 
 use super::name::{FolderName, Suffix};
-use crate::error::{Denied, Error, Result};
-use crate::ids::Uuid;
-use crate::log::{METADATA_FOLDER, MetaProperties, Options, PartitionMetadata, Unread, offset_in};
+use crate::error::{Error, Result};
+use crate::ids::{Epoch, Uuid};
+use crate::log::{LeaderEpochs, MetaProperties, Options, PartitionMetadata, Unread, offset_in};
 use crate::source::{Entry, EntryKind, Files};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
-
-/// Files and directories that only a log directory has.
-// Kafka: MetaPropertiesEnsemble, LogManager, ReplicaManager, CleanShutdownFileHandler.
-const OF_LOG_DIRS: [&str; 7] = [
-    "meta.properties",
-    "__cluster_metadata-0",
-    "recovery-point-offset-checkpoint",
-    "log-start-offset-checkpoint",
-    "replication-offset-checkpoint",
-    "cleaner-offset-checkpoint",
-    ".kafka_cleanshutdown",
-];
-
-/// Files that only the directory of a partition has.
-const OF_PARTITIONS: [&str; 2] = ["partition.metadata", "leader-epoch-checkpoint"];
-
-/// The maximum search depth for log directories, on disk and in an archive. The same as for metadata.
-const DEPTH: (u32, u32) = (3, 32);
 
 /// The topic id from a directory's `partition.metadata`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,6 +40,8 @@ pub struct Found {
     /// Parsed from the name.
     pub suffix: Option<Suffix>,
     pub topic_id: TopicId,
+    /// The last leader epoch in its `leader-epoch-checkpoint`.
+    pub leader_epoch: Option<Epoch>,
 }
 
 impl Found {
@@ -82,8 +66,6 @@ pub struct LogDir {
     pub metadata: Option<PathBuf>,
     /// The broker epoch from `.kafka_cleanshutdown`, if the last shutdown was clean and the release records the epoch.
     pub clean_shutdown: Option<i64>,
-    /// Whether access was denied, so that its contents are unknown.
-    pub is_closed: bool,
     /// The partitions that the broker last had here, by its offset files.
     pub listed: BTreeSet<(String, i32)>,
     /// Offset files that Kafka cannot parse.
@@ -94,14 +76,10 @@ impl LogDir {
     /// Reads a log directory. Symlinks in it are reported, not followed.
     ///
     /// # Errors
-    /// If it cannot be listed, or is a partition directory.
+    /// If it cannot be listed.
     pub fn read(path: &Path, options: &Options) -> Result<Self> {
         let storage = options.storage(path)?;
         let entries = storage.entries(path).map_err(|e| Error::io(e, path))?;
-        if is_partition(&entries) {
-            let words = "this is the directory of a partition; give the log directory that it is in";
-            return Err(Error::io(std::io::Error::other(words), path));
-        }
         let mut dir = Self {
             path: path.into(),
             identity: identity(&storage, &path.join("meta.properties")),
@@ -110,14 +88,13 @@ impl LogDir {
             misnamed: Vec::new(),
             metadata: None,
             clean_shutdown: clean_shutdown(&storage, path),
-            is_closed: false,
             listed: BTreeSet::new(),
             malformed: Vec::new(),
         };
         for name in ["replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"]
         {
             const LIMIT: u64 = 4 << 20;
-            let file = Some(path.join(name)).filter(|file| !is_link(&storage, file) && storage.is_file(file));
+            let file = Some(path.join(name)).filter(|file| !storage.is_link(file) && storage.is_file(file));
             let read =
                 file.and_then(|file| storage.head(&file, LIMIT).ok()).filter(|(bytes, _)| (bytes.len() as u64) < LIMIT);
             match read.map(|(bytes, _)| listed(&String::from_utf8_lossy(&bytes))) {
@@ -128,7 +105,7 @@ impl LogDir {
         }
         for (entry, looked) in looked_into(&storage, entries) {
             dir.misnamed.extend(looked.misnamed);
-            dir.add(entry, looked.topic_id);
+            dir.add(entry, looked.topic_id, looked.leader_epoch);
         }
         dir.misnamed.sort();
         dir.folders.sort_by(|a, b| {
@@ -140,23 +117,7 @@ impl LogDir {
         Ok(dir)
     }
 
-    /// A placeholder for a log directory to which access was denied.
-    pub fn closed(path: &Path, denied: &Denied) -> Self {
-        Self {
-            path: path.into(),
-            identity: Err(NoIdentity::Unread(denied.to_string())),
-            folders: Vec::new(),
-            unexpected: Vec::new(),
-            misnamed: Vec::new(),
-            metadata: None,
-            clean_shutdown: None,
-            is_closed: true,
-            listed: BTreeSet::new(),
-            malformed: Vec::new(),
-        }
-    }
-
-    fn add(&mut self, entry: Entry, topic_id: Option<TopicId>) {
+    fn add(&mut self, entry: Entry, topic_id: Option<TopicId>, leader_epoch: Option<Epoch>) {
         let Some(name) = entry.path.file_name() else {
             return;
         };
@@ -165,7 +126,14 @@ impl LogDir {
             FolderName::Partition { topic, partition, suffix } => {
                 // Gone since the listing: a running node renames and deletes directories.
                 let Some(topic_id) = topic_id else { return };
-                self.folders.push(Found { topic: topic.len(), partition, suffix, topic_id, name: name.into() });
+                self.folders.push(Found {
+                    topic: topic.len(),
+                    partition,
+                    suffix,
+                    topic_id,
+                    leader_epoch,
+                    name: name.into(),
+                });
             }
             FolderName::Metadata => self.metadata = Some(entry.path),
             // A symlink may point to a file, so report only real directories.
@@ -192,16 +160,10 @@ impl LogDir {
     }
 }
 
-/// Whether the path is a symlink, which could point anywhere.
-fn is_link(storage: &Files, path: &Path) -> bool {
-    let metadata = matches!(storage, Files::Disk).then(|| path.symlink_metadata());
-    metadata.is_some_and(|read| read.is_ok_and(|m| m.is_symlink()))
-}
-
 const LINKED: &str = "it is a link, and links are not followed";
 
 fn identity(storage: &Files, path: &Path) -> std::result::Result<Option<MetaProperties>, NoIdentity> {
-    if is_link(storage, path) {
+    if storage.is_link(path) {
         return Err(NoIdentity::Unread(LINKED.to_owned()));
     }
     MetaProperties::load(storage, path).map_err(|unread| match unread {
@@ -216,7 +178,7 @@ fn clean_shutdown(storage: &Files, log_dir: &Path) -> Option<i64> {
     /// Kafka writes some 30 bytes.
     const LIMIT: u64 = 4096;
     let path = log_dir.join(".kafka_cleanshutdown");
-    if is_link(storage, &path) {
+    if storage.is_link(&path) {
         return None;
     }
     let (bytes, _) = storage.head(&path, LIMIT).ok()?;
@@ -230,6 +192,7 @@ struct Looked {
     /// `None` if the directory has disappeared.
     topic_id: Option<TopicId>,
     misnamed: Option<PathBuf>,
+    leader_epoch: Option<Epoch>,
 }
 
 /// The directories and links of a log directory, with what was found in them.
@@ -251,6 +214,8 @@ fn looked_into(storage: &Files, entries: Vec<Entry>) -> Vec<(Entry, Looked)> {
                 false => topic_id(storage, &entry.path),
             };
             looked.misnamed = (!is_link).then(|| misnamed(storage, &entry.path)).flatten();
+            let epochs = (!is_link).then(|| LeaderEpochs::load(storage, &entry.path).ok().flatten()).flatten();
+            looked.leader_epoch = epochs.and_then(|file| Some(file.entries.last()?.0));
         }
     };
     let threads = (folders.len() / PART).min(THREADS);
@@ -293,7 +258,7 @@ fn misnamed(storage: &Files, folder: &Path) -> Option<PathBuf> {
 
 fn topic_id(storage: &Files, folder: &Path) -> Option<TopicId> {
     let path = folder.join("partition.metadata");
-    if is_link(storage, &path) {
+    if storage.is_link(&path) {
         return Some(TopicId::Unread(format!("partition.metadata: {LINKED}").into()));
     }
     Some(match PartitionMetadata::load(storage, &path) {
@@ -305,84 +270,6 @@ fn topic_id(storage: &Files, folder: &Path) -> Option<TopicId> {
         Err(Unread::Bad(what)) if storage.head(&path, 1).is_err() => TopicId::Unread(what.into()),
         Err(Unread::Bad(what)) => TopicId::Bad(what.into()),
     })
-}
-
-fn has(entries: &[Entry], names: &[&str]) -> bool {
-    let mut all = entries.iter().filter_map(|entry| entry.path.file_name());
-    all.any(|name| names.iter().any(|other| name == *other))
-}
-
-fn is_partition(entries: &[Entry]) -> bool {
-    has(entries, &OF_PARTITIONS) && !has(entries, &OF_LOG_DIRS)
-}
-
-/// Finds the log directories at or below a path, sorted by name. An empty directory counts as an unformatted log
-/// directory.
-///
-/// # Errors
-/// If the path cannot be listed, or has subdirectories but no log or partition directory.
-pub fn log_dirs(path: &Path, options: &Options) -> Result<Vec<PathBuf>> {
-    let storage = options.storage(path)?;
-    let mut found = Vec::new();
-    let below = look(&storage, path, 0, &mut found).map_err(|e| Error::io(e, path))?;
-    if below == Below::Other && !found.is_empty() {
-        return Ok(found);
-    }
-    let entries = storage.entries(path).map_err(|e| Error::io(e, path))?;
-    let folders = entries.iter().filter(|entry| matches!(entry.kind, EntryKind::Folder | EntryKind::Link));
-    let names = folders.filter_map(|entry| Some(entry.path.file_name()?.to_string_lossy()));
-    let names: Vec<_> = names.filter(|name| name != "lost+found").collect();
-    let is_strange = names.iter().all(|name| FolderName::parse(name) == FolderName::Unexpected);
-    if below == Below::Other && is_strange && !names.is_empty() {
-        let words = "found no log directory here or below; a log directory has a meta.properties and partition \
-                     directories";
-        return Err(Error::io(std::io::Error::other(words), path));
-    }
-    Ok(vec![path.into()])
-}
-
-/// What a directory turned out to be.
-#[derive(PartialEq, Eq)]
-enum Below {
-    /// A partition directory, so its parent is a log directory.
-    Partition,
-    Other,
-}
-
-fn look(storage: &Files, folder: &Path, depth: u32, found: &mut Vec<PathBuf>) -> std::io::Result<Below> {
-    let mut entries = storage.entries(folder)?;
-    if has(&entries, &OF_LOG_DIRS) {
-        found.push(folder.into());
-        return Ok(Below::Other);
-    }
-    if has(&entries, &OF_PARTITIONS) {
-        // A renamed copy of the metadata does not make its parent a log directory.
-        let is_copy = has(&entries, &["quorum-state"]) && !folder.ends_with(METADATA_FOLDER);
-        return Ok(if is_copy { Below::Other } else { Below::Partition });
-    }
-    if depth == if storage.archive().is_some() { DEPTH.1 } else { DEPTH.0 } {
-        return Ok(Below::Other);
-    }
-    entries.retain(|entry| entry.kind == EntryKind::Folder);
-    entries.sort_by(|a, b| a.path.cmp(&b.path));
-    let before = found.len();
-    for entry in entries {
-        match look(storage, &entry.path, depth.saturating_add(1), found) {
-            Ok(Below::Other) => {}
-            Ok(Below::Partition) => {
-                // A log directory that lost its own files.
-                found.truncate(before);
-                found.push(folder.into());
-                break;
-            }
-            // Possibly a log directory: keep it, so that reading it reports the error. Every disk has a lost+found.
-            Err(_) if entry.path.file_name().is_none_or(|name| name != "lost+found") => {
-                found.push(entry.path);
-            }
-            Err(_) => {}
-        }
-    }
-    Ok(Below::Other)
 }
 
 /// The partitions in an offset file; none if it is malformed.

@@ -6,7 +6,9 @@ use crate::image::{Image, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
 
 /// What happens to the records of a missing replica. The lists contain broker ids.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(tag = "kind", content = "from", rename_all = "kebab-case")]
 pub enum Refill {
     /// They are copied from the leader.
     Copied,
@@ -20,32 +22,14 @@ pub enum Refill {
 }
 
 /// Why an empty replica may be elected.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
 pub enum Cause {
     /// Its broker shut down cleanly, so the controller treats it as complete.
     CleanShutdown,
     /// unclean.leader.election.enable.
     UncleanElection,
-}
-
-impl Refill {
-    /// The identifier used in JSON output.
-    pub fn name(&self) -> &'static str {
-        match self {
-            Self::Copied => "copied",
-            Self::Later(_) => "copied-later",
-            Self::Raced(..) => "lost-if-first",
-            Self::Lost => "lost",
-        }
-    }
-
-    /// The brokers that have the records. Empty if they are copied from the leader, or lost.
-    pub fn holders(&self) -> &[i32] {
-        match self {
-            Self::Later(holders) | Self::Raced(holders, _) => holders,
-            Self::Copied | Self::Lost => &[],
-        }
-    }
 }
 
 /// Models how the controller handles a broker's next start.

@@ -140,7 +140,9 @@ pub(super) fn folder(
                     found.name
                 ),
             };
-            problem(Code::OrphanDirectory, words).kafka(ASIDE)
+            // The broker has not had the chance to clean up after a deletion that somebody asked for.
+            let severity = if gone.is_some() { Severity::Info } else { Severity::Warning };
+            problem(Code::OrphanDirectory, words).severity(severity).kafka(ASIDE)
         }
         Class::UnknownPartition => {
             problem(Code::OrphanDirectory, format!("topic {topic} has no partition {partition}")).kafka(ASIDE)
@@ -195,7 +197,7 @@ pub(super) fn folder(
             Code::DuplicateDirectory,
             format!("partition {partition} of topic {topic} has another directory in these log directories"),
         )
-        .kafka("refuses to start while both are there")
+        .at_start(crate::problem::StartupEffect::Refuses, "refuses to start while both are there")
         .step(match wanted {
             Some(id) => {
                 format!("keep the one in directory {id}, which the metadata names, and move the other one away")

@@ -64,7 +64,7 @@ kinds! {
     ConfigDifference "config-difference" "config-differences" "broker configs that differ between brokers" configs::CONFIG_DIFFERENCE;
     Transaction "transaction" "transactions" "metadata transactions" files::TRANSACTION;
     File "file" "files" "files that were read or ignored, or are beside the log" files::FILE;
-    Problem "problem" "problems" "problems that were found while reading" files::PROBLEM;
+    Problem "problem" "problems" "what `audit` finds; in the tree, only what was found while reading" files::PROBLEM;
 }
 
 impl Kind {

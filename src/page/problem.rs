@@ -2,48 +2,51 @@
 
 use super::{Block, HEAD, Page, Row, Tone};
 use crate::audit::rule;
-use crate::diagnosis::{Cause, capital};
+use crate::diagnosis::Cause;
 use crate::error::Place;
 use crate::ids::Offset;
 use crate::log::FileKind;
+use crate::plan::Assessment;
 use crate::problem::{Code, ConsequenceKind, Lost, Problem, Severity};
-use crate::text::{Thousands, counted};
+use crate::text::{Thousands, capital, counted};
 use std::path::Path;
 
 impl Page {
-    /// Adds a cause with its consequences and fixes. `list` is the command that lists the affected partitions.
-    pub fn cause(&mut self, cause: &Cause, list: Option<String>) {
-        self.head(&cause.problem);
-        let kafka = cause.problem.kafka.as_ref().map(|kafka| Row::new("Kafka", kafka));
+    /// Adds a cause, given by its index, with its consequences. Its fixes follow, unless the plan puts them in an order.
+    /// `list` is the command that lists the affected partitions.
+    pub fn cause(&mut self, assessment: &Assessment, index: usize, list: Option<String>) {
+        let cause = &assessment.diagnosis.causes[index];
         let list = list.map(|command| Row::command("all of them", command));
-        let rows = about(cause).into_iter().chain(list).chain(kafka).chain(steps(&cause.problem));
-        self.indented(HEAD, rows.collect());
+        let kafka = cause.problem.kafka.as_ref().map(|kafka| Row::new("Kafka", kafka));
+        self.cause_rows(assessment, index, about(cause).into_iter().chain(list).chain(kafka).collect());
     }
 
-    /// Adds a problem between copies; `command` has the details.
-    pub fn finding(&mut self, severity: Severity, summary: &str, rows: Vec<Row>, command: &'static str) {
-        self.headed(severity, summary, command);
-        self.indented(HEAD, rows);
+    /// Like [`Page::cause`], with all the evidence and the first few symptoms.
+    pub fn cause_in_full(&mut self, assessment: &Assessment, index: usize) {
+        const MAX_SYMPTOMS: usize = 10;
+        let (cluster, cause) = (&assessment.cluster, &assessment.diagnosis.causes[index]);
+        let dir =
+            cause.nodes.first().and_then(|&node| cluster.nodes[node].log.folder()).filter(|_| cluster.nodes.len() == 1);
+        let mut rows = details(&cause.problem, dir);
+        rows.extend(cause.symptoms.iter().take(MAX_SYMPTOMS).map(|symptom| {
+            let at = if symptom.place == Place::default() {
+                String::new()
+            } else {
+                format!(" ({})", place(&symptom.place, dir))
+            };
+            Row::new(symptom.code.as_str(), format!("{}{at}", symptom.summary))
+        }));
+        rows.extend(more_row(cause.symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.uncounted));
+        self.cause_rows(assessment, index, rows);
     }
 
-    /// Adds a problem in full detail. File names are relative to `folder`.
-    pub fn problem(&mut self, problem: &Problem, folder: Option<&Path>) {
-        self.head(problem);
-        self.indented(HEAD, details(problem, folder));
-    }
-
-    /// Keeps a command that checks only a part from calling the whole healthy.
-    pub fn other_problem(&mut self, cause: Option<&Cause>) {
-        if let Some(cause) = cause {
-            self.line(
-                format!("But `kraftlens audit` finds a problem: {}", cause.sentence()),
-                Tone::of(cause.problem.severity),
-            );
+    fn cause_rows(&mut self, assessment: &Assessment, index: usize, mut rows: Vec<Row>) {
+        let cause = &assessment.diagnosis.causes[index];
+        self.headed(cause.problem.severity, &cause.title(&assessment.cluster), cause.problem.code.as_str());
+        if assessment.plan.has_only_fixes() {
+            rows.extend(super::plan::fix_rows(assessment, index));
         }
-    }
-
-    fn head(&mut self, problem: &Problem) {
-        self.headed(problem.severity, &problem.summary, problem.code.as_str());
+        self.indented(HEAD, rows);
     }
 
     fn headed(&mut self, severity: Severity, summary: &str, name: &'static str) {
@@ -60,23 +63,37 @@ impl Page {
 /// How many objects are named.
 const NAMED: usize = 3;
 
-/// The evidence and consequences of a cause.
+fn more_row(count: u64) -> Option<Row> {
+    (count > 0).then(|| Row::new("", format!("and {} more", Thousands(count))))
+}
+
+fn labeled_details(problem: &Problem) -> impl Iterator<Item = Row> {
+    problem.details.iter().map(|(label, text)| Row::new(label, text))
+}
+
+/// The consequences and evidence of a cause, the most telling first.
 pub fn about(cause: &Cause) -> Vec<Row> {
+    /// Enough to see what they have in common.
+    const MAX_SYMPTOMS: usize = 2;
     let problem = &cause.problem;
-    let mut rows = objects(problem, NAMED);
-    if problem.evidence.is_none() && problem.place != Place::default() {
+    let mut rows: Vec<Row> = consequences(problem).chain(labeled_details(problem)).collect();
+    rows.extend(objects(problem, NAMED));
+    if problem.evidence.is_none() && problem.place != Place::default() && problem.details.is_empty() {
         // Files in the metadata directory need no path.
-        let folder = problem.place.file.as_deref().and_then(Path::parent);
-        rows.push(Row::new(
-            "at",
-            place(&problem.place, folder.filter(|folder| folder.ends_with("__cluster_metadata-0"))),
-        ));
+        let dir = problem.place.file.as_deref().and_then(Path::parent);
+        rows.push(Row::new("at", place(&problem.place, dir.filter(|dir| dir.ends_with("__cluster_metadata-0")))));
     }
-    rows.extend(cause.also.iter().map(|words| Row::new("also", words)));
-    if cause.more > 0 {
-        rows.push(Row::new("", format!("and {} more", Thousands(cause.more))));
-    }
-    rows.extend(consequences(problem));
+    // The same problem on another node is in the title.
+    let is_new = |symptom: &&Problem| {
+        symptom.evidence.is_none() && (symptom.summary != problem.summary || cause.nodes.len() < 2)
+    };
+    let symptoms: Vec<&Problem> = cause.symptoms.iter().filter(is_new).collect();
+    rows.extend(symptoms.iter().take(MAX_SYMPTOMS).map(|symptom| {
+        let same =
+            || format!("the same at {}", place(&symptom.place, problem.place.file.as_deref().and_then(Path::parent)));
+        Row::new("also", if symptom.summary == problem.summary { same() } else { symptom.summary.clone() })
+    }));
+    rows.extend(more_row(symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.uncounted));
     rows
 }
 
@@ -106,7 +123,7 @@ fn details(problem: &Problem, folder: Option<&Path>) -> Vec<Row> {
     if let more @ 1.. = problem.offered.len().saturating_sub(SHOWN) {
         rows.push(Row::new("", format!("and {}", counted(more, "more batch", "more batches"))));
     }
-    rows.extend(consequences(problem));
+    rows.extend(consequences(problem).chain(labeled_details(problem)));
     rows.extend(problem.kafka.as_ref().map(|kafka| Row::new("Kafka", kafka)));
     rows.extend(problem.rest_loads.map(|loads| {
         let not = if loads { "" } else { "also " };
@@ -116,7 +133,6 @@ fn details(problem: &Problem, folder: Option<&Path>) -> Vec<Row> {
     // The general meaning does not apply to a problem that another one caused.
     let rule = rule(problem.code).filter(|_| problem.because.is_none());
     rows.extend(rule.map(|rule| Row::new("means", rule.meaning)));
-    rows.extend(steps(problem));
     rows
 }
 
@@ -150,16 +166,6 @@ pub fn consequences(problem: &Problem) -> impl Iterator<Item = Row> {
             (None, _) => String::new(),
         };
         Row::new(follows.kind.label(), count + &name)
-    })
-}
-
-/// What helps, each under its condition.
-pub fn steps(problem: &Problem) -> impl Iterator<Item = Row> {
-    let mut previous = None;
-    problem.fixes.iter().flat_map(move |fix| {
-        let label = fix.when.unwrap_or("fix");
-        let action = Row::new(if previous.replace(label) == Some(label) { "" } else { label }, &fix.action);
-        [action].into_iter().chain(fix.command.as_ref().map(|command| Row::command("", command)))
     })
 }
 

@@ -275,10 +275,8 @@ codes! {
     UnregisteredDirectory = "unregistered-directory", Warning;
     /// A registered directory that is not among the broker's log directories.
     AbsentDirectory = "absent-directory", Warning;
-    /// Log directories without metadata to compare them with.
-    NothingToCompare = "nothing-to-compare", Warning;
     /// Log directories whose topics are all unknown to the metadata.
-    ForeignMetadata = "foreign-metadata", Error;
+    ForeignMetadata = "foreign-metadata", Error, ["does not exist in the metadata image", "treat it as a stray log"];
     /// A directory in a log directory that does not belong to a partition.
     UnexpectedDirectory = "unexpected-directory", Error, ["is not in the form of topic-partition"];
     /// Several directories of one partition.
@@ -305,9 +303,76 @@ codes! {
     /// A directory or link that could not be read.
     UnreadDirectory = "unread-directory", Warning;
 
-    // compare: several copies
-    /// A problem between the copies of one cluster.
-    Compare = "compare", Error, ["Found unexpected metadata location in data directory"];
+    /// Partition directories that have seen leader epochs which the metadata lacks.
+    MetadataBehindData = "metadata-behind-data", Error, [
+        "does not exist in the metadata image",
+        "treat it as a stray log",
+    ];
+    /// The `-delete` directories of a deleted topic, which still have its messages.
+    DeletedTopicData = "deleted-topic-data", Info;
+    /// The log directory of a broker in ZooKeeper mode.
+    ZookeeperDirectory = "zookeeper-directory", Info;
+    /// A file in the metadata directory that Kafka's user may not open.
+    WrongOwner = "wrong-owner", Error, [
+        "Could not read file *__cluster_metadata",
+        "AccessDeniedException*__cluster_metadata",
+    ];
+
+    // quorum: the nodes of a cluster against each other
+    /// Two groups of nodes that each went on with their own log.
+    SplitBrain = "split-brain", Error, ["Found duplicate TopicRecord*with a different ID"];
+    /// Voters that were formatted again and began a new log, while other nodes have the old one.
+    ReformattedVoter = "reformatted-voter", Error, [
+        "does not exist in the metadata image",
+        "treat it as a stray log",
+    ];
+    /// A voter's disk that was restored to an earlier state, and went on from there.
+    NodeReset = "node-reset", Warning;
+    /// The end of a log that the other nodes replaced, and that was probably never committed.
+    UncommittedTail = "uncommitted-tail", Info;
+    /// Logs that differ only in records that change no state.
+    HarmlessFork = "harmless-fork", Info;
+    /// Logs that have no offset in common.
+    UnconnectedLogs = "unconnected-logs", Info;
+    /// A batch whose offset or epoch differs from that of the same batch on another node.
+    DamagedHeader = "damaged-header", Error;
+    /// Records that a majority of the voters lacks.
+    RecordsAtRisk = "records-at-risk", Error;
+    /// Nodes that do not have enough votes to elect a leader.
+    TooFewVoters = "too-few-voters", Error, [
+        "we still don't know the high water mark",
+        "unable to register with the controller quorum",
+    ];
+    /// A voter without a metadata log, in a cluster that has one.
+    EmptyVoter = "empty-voter", Warning;
+    /// A node that was formatted with --standalone, in a cluster that has other voters.
+    StandaloneVoter = "standalone-voter", Error;
+    /// Voters that were started, but have never had a leader.
+    NeverElected = "never-elected", Warning, [
+        "we still don't know the high water mark",
+        "unable to register with the controller quorum",
+    ];
+    /// Nodes of one cluster with different cluster ids.
+    ClusterIdMismatch = "cluster-id-mismatch", Error, [
+        "INCONSISTENT_CLUSTER_ID",
+        "Expected cluster ID * but got cluster ID",
+    ];
+    /// Two disks with the same node id.
+    DuplicateNodeId = "duplicate-node-id", Error, [
+        "DUPLICATE_BROKER_REGISTRATION",
+        "Another broker is registered with that broker id",
+    ];
+    /// A node with a metadata log in two of its log directories.
+    TwoMetadataLogs = "two-metadata-logs", Error, ["Found unexpected metadata location in data directory"];
+    /// Nodes of a static quorum that were started with different voters.
+    VoterListsDiffer = "voter-lists-differ", Error, [
+        "voter set*is different from the*state file",
+        "INCONSISTENT_VOTER_SET",
+    ];
+    /// Snapshots with the same name, but different states.
+    SnapshotsDisagree = "snapshots-disagree", Error;
+    /// A follower's log that ends inside a batch of the leader.
+    LogEndsInsideBatch = "log-ends-inside-batch", Error, ["Unexpected offset in append to __cluster_metadata"];
 }
 
 impl Code {
@@ -324,10 +389,24 @@ impl Code {
         )
     }
 
+    /// Whether a node that stops at such a problem may start with another release of Kafka, so that no file is at fault.
+    pub fn depends_on_release(self) -> bool {
+        matches!(
+            self,
+            Self::PreviewFrame
+                | Self::UnknownRecordType
+                | Self::UnknownRecordVersion
+                | Self::NoMetadataVersion
+                | Self::UnsupportedLevel
+                | Self::UnwritableState
+                | Self::DraftVersion
+        )
+    }
+
     /// Whether the code means that bytes or records are damaged, lost or not understood, as opposed to a problem in a
-    /// readable state. Exit status 1 and `--strict` depend on this.
+    /// readable state, in the log directories or between nodes. `--strict` depends on this.
     pub fn is_damage(self) -> bool {
-        !matches!(
+        let is_harmless = matches!(
             self,
             Self::HistoryMissing
                 | Self::EmptyLog
@@ -343,27 +422,9 @@ impl Code {
                 | Self::UnwritableState
                 | Self::DraftVersion
                 | Self::SharedDirectory
-                | Self::IdentityMismatch
-                | Self::NoDirectoryId
-                | Self::UnregisteredNode
-                | Self::UnregisteredDirectory
-                | Self::AbsentDirectory
-                | Self::NothingToCompare
-                | Self::ForeignMetadata
-                | Self::UnexpectedDirectory
-                | Self::DuplicateDirectory
-                | Self::RecreatedTopic
-                | Self::OrphanDirectory
-                | Self::NotAReplica
-                | Self::NoTopicId
-                | Self::MisnamedDirectory
-                | Self::WrongDirectory
-                | Self::StrayDirectory
-                | Self::MissingReplica
-                | Self::UnreadDirectory
-                | Self::Compare
-                | Self::Rule(_)
-        )
+        );
+        // The codes are ordered by layer, and those of the log directories come after all of reading.
+        self == Self::NoIdentity || self < Self::IdentityMismatch && !is_harmless
     }
 }
 

@@ -45,6 +45,8 @@ const KEEP_ONE: &str = "Compare the copies of all controllers with `kraftlens co
                         all have it, do not format a controller, because that does not help.";
 const MIXED: &str = "Check whether files from two copies were mixed.";
 const COMPARE: &str = "Compare the copies of all controllers with `kraftlens compare` before any of them starts.";
+const ALL_NODES: &str =
+    "Start no node yet. Run `kraftlens audit` on the directories of all nodes together, and follow its plan.";
 const ODD: &str = "It is readable, but Kafka does not write it this way. Another program created or edited the file.";
 const READS: &str = "Kafka reads it like any other.";
 const NOTHING: &str = "Nothing needs to be done.";
@@ -344,11 +346,6 @@ impl Code {
                 "The broker recreates the missing replicas, and copies them from their leaders.",
                 "Mount the disk before the broker starts, if it has the only copy of a partition.",
             ),
-            Self::NothingToCompare => help(
-                "None of the log directories has the metadata log.",
-                "Brokers get the metadata from the controllers.",
-                "Give a copy of a controller with --metadata.",
-            ),
             Self::ForeignMetadata => help(
                 "The controllers were formatted again, or the broker points at the wrong controllers.",
                 "The broker treats all its partitions as strays, and does not serve them.",
@@ -406,10 +403,115 @@ impl Code {
                 READS,
                 "Run kraftlens as the user that Kafka runs as, or with sudo.",
             ),
-            Self::Compare => help(
-                "The nodes disagree about their records, ids or voters, or too few of them can vote.",
-                "The voters may elect no leader, or one that lacks records. Those records are then lost.",
-                COMPARE,
+            Self::MetadataBehindData => help(
+                "The metadata was restored from a backup, or lost its end, while the partition directories stayed as they were.",
+                "Brokers rename newer topics to -stray. Leader epochs and producer ids go back, so writes can fail or be dropped.",
+                "Do not start the brokers. Look for newer metadata on any node or in a backup.",
+            ),
+            Self::DeletedTopicData => help(
+                "A topic was deleted shortly before the node was stopped or copied.",
+                "A broker deletes these directories a minute after it starts.",
+                "If the topic was deleted by mistake, copy the directories before the broker starts.",
+            ),
+            Self::ZookeeperDirectory => help(
+                "meta.properties has version 0. The topics of this broker are in ZooKeeper, not in a metadata log.",
+                "Kafka in KRaft mode accepts the directory, and renames all partitions that its metadata lacks to -stray.",
+                "Run the broker in ZooKeeper mode until it is migrated. Do not delete meta.properties, and do not format.",
+            ),
+            Self::WrongOwner => help(
+                "Another user, often root, wrote the file: Kafka ran as that user once, or the file was copied in.",
+                "Kafka refuses to start unless it can read every file in the metadata directory.",
+                "Give the log directory and all in it back to Kafka's user with chown -R. Delete nothing.",
+            ),
+            Self::SplitBrain => help(
+                "Two groups of nodes each had a leader, usually after controller.quorum.voters was changed on some of them.",
+                "The side that loses the next election loses its topics: brokers rename their partitions to -stray.",
+                ALL_NODES,
+            ),
+            Self::ReformattedVoter => help(
+                "A controller lost its disk, often one on temporary storage, and was formatted again.",
+                "Brokers that reach it truncate their own copies of the log, and rename their partitions to -stray.",
+                "Stop all nodes, and give the controllers a copy of the newest log that a broker has. Use persistent disks.",
+            ),
+            Self::NodeReset => help(
+                "The machine or its disk was restored from an older image, and the node has run since.",
+                "Kafka does not notice. Topics that were created in between are unknown to it.",
+                "Keep the older copy, and recreate what only it has.",
+            ),
+            Self::UncommittedTail => help(
+                "A leader wrote records that no majority fetched before another one was elected.",
+                "The node truncates them when it follows the new leader.",
+                NOTHING,
+            ),
+            Self::HarmlessFork => help(
+                "The first voter ran alone, and the others then elected a leader for the same epoch.",
+                "Kafka does not notice, and all nodes have the same state.",
+                NOTHING,
+            ),
+            Self::UnconnectedLogs => help(
+                "One copy ends before the other begins, so nothing proves that they have the same history.",
+                "The node that is behind fetches a snapshot from the leader.",
+                NOTHING,
+            ),
+            Self::DamagedHeader => help(
+                DAMAGED,
+                "The CRC covers neither the offset nor the epoch, so the node can win an election and truncate the intact logs.",
+                ALL_NODES,
+            ),
+            Self::RecordsAtRisk => help(
+                "Most voters are behind, or have new disks, or were restored from a backup.",
+                "If they elect a leader among themselves, the other nodes truncate their logs to match it.",
+                ALL_NODES,
+            ),
+            Self::TooFewVoters => help(
+                "A leader needs the votes of a majority. In a dynamic quorum only the disk that a voter registered has its vote.",
+                "No leader is elected, and commands that change the voters time out.",
+                "Bring back the missing voters with their own disks.",
+            ),
+            Self::EmptyVoter => help(
+                "The voter has a new disk, or its metadata directory was removed.",
+                "It votes for any candidate, also for one that lacks committed records.",
+                "Start it only after the other voters have elected a leader.",
+            ),
+            Self::StandaloneVoter => help(
+                "The node was formatted with --standalone, which is only for the first voter of a new cluster.",
+                "It elects itself with an empty log, and a healthy voter that follows it truncates its own.",
+                ALL_NODES,
+            ),
+            Self::NeverElected => help(
+                "The controllers cannot reach or authenticate each other.",
+                "They keep asking for votes. From Kafka 4.0 on, the epoch stays at 0 meanwhile.",
+                "Check the addresses, certificates and authentication between the controllers. Do not format.",
+            ),
+            Self::ClusterIdMismatch => help(
+                "A node was formatted with another cluster.id, or has a disk of another cluster.",
+                "Nodes refuse votes and fetches that come with another cluster.id.",
+                "Mount the right disk, or correct cluster.id in the meta.properties of a disk that holds nothing.",
+            ),
+            Self::DuplicateNodeId => help(
+                "A disk was cloned, or two nodes were formatted with the same node.id.",
+                "The controllers refuse the second node with an id.",
+                "Find out whose disk each is, and start only one node with that id.",
+            ),
+            Self::TwoMetadataLogs => help(
+                "metadata.log.dir was changed, and the old metadata directory stayed.",
+                REFUSES,
+                "Keep the newer one in metadata.log.dir. Move the other __cluster_metadata-0 away, and nothing else.",
+            ),
+            Self::VoterListsDiffer => help(
+                "controller.quorum.voters was changed on some nodes of a static quorum.",
+                "Each list has its own majority, so there can be two leaders. Kafka 3.x refuses a list that differs from quorum-state.",
+                "Stop all controllers, give them the same list, and delete quorum-state where it has another.",
+            ),
+            Self::SnapshotsDisagree => help(
+                "Nodes wrote different states for the same records, or a snapshot comes from another copy.",
+                "Kafka never compares snapshots, so nodes that load them disagree permanently.",
+                "Run `kraftlens diff` on the two files, and move the wrong one away before its node starts.",
+            ),
+            Self::LogEndsInsideBatch => help(
+                "The same records are cut into other batches on this node than on the leader.",
+                "The node stops at its first fetch, because the batch that it gets begins before its own end.",
+                "Once the others have a leader, move the metadata directory away and start the node.",
             ),
             Self::Rule(_) => return None,
         })

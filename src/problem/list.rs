@@ -77,7 +77,7 @@ impl Problems {
     }
 
     /// How many problems of a code and severity were counted but not stored.
-    fn not_kept(&self, key: (Code, Severity)) -> u64 {
+    pub fn not_kept(&self, key: (Code, Severity)) -> u64 {
         let kept = self.kept.iter().filter(|f| (f.code, f.severity) == key);
         let count = self.counts.get(&key).copied().unwrap_or_default();
         count.saturating_sub(kept.count() as u64)

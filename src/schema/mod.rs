@@ -83,6 +83,16 @@ impl Schemas {
             && self.built_in(api_key).is_some_and(|record| record.versions.contains(version))
     }
 
+    /// The name of a control or metadata record type, for display. `None` is a record whose type cannot be read.
+    pub fn type_name(&self, is_control: bool, key: Option<i16>) -> String {
+        let Some(key) = key else { return "of unreadable type".to_owned() };
+        match if is_control { self.control(key) } else { self.metadata(key) } {
+            Some(record) => record.name().to_owned(),
+            None if is_control => format!("unknown control type {key}"),
+            None => format!("unknown type {key}"),
+        }
+    }
+
     /// The schema of a control record: types 2 to 6 have one, ABORT and COMMIT have none.
     pub fn control(&self, type_id: i16) -> Option<&Arc<Record>> {
         find(&self.control, type_id)

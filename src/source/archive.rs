@@ -13,7 +13,7 @@ mod zip;
 
 use super::budget::MemoryBudget;
 use super::piped::Piped;
-use super::{Bytes, Opening, STDIN, read_or_map};
+use super::{Access, Bytes, Opening, STDIN, read_or_map};
 use crate::error::Place;
 use crate::ids::Position;
 use crate::problem::{Code, Problem, Problems, Severity};
@@ -47,6 +47,8 @@ pub struct Archive {
     path: Arc<Path>,
     form: Form,
     members: BTreeMap<PathBuf, Member>,
+    /// The directories that have entries of their own. Others exist only as the parents of members.
+    directories: BTreeMap<PathBuf, Option<Access>>,
     problems: Problems,
     budget: MemoryBudget,
     /// Archive bytes already credited to the budget.
@@ -65,6 +67,7 @@ struct Member {
     /// Size in bytes, as far as it is known without decompressing.
     size: u64,
     data: Data,
+    access: Option<Access>,
     /// The number of earlier members with the same name.
     replaced: u64,
 }
@@ -129,6 +132,7 @@ impl Archive {
             path: path.into(),
             form,
             members: BTreeMap::new(),
+            directories: BTreeMap::new(),
             problems: Problems::default(),
             budget: MemoryBudget::new(budget),
             met: AT_FIRST,
@@ -240,6 +244,11 @@ impl Archive {
         self.member(path).map(|member| member.size)
     }
 
+    pub(super) fn access(&self, path: &Path) -> Option<Access> {
+        let inner = path.strip_prefix(&self.path).ok()?;
+        self.members.get(inner).map(|member| member.access).or_else(|| self.directories.get(inner).copied())?
+    }
+
     /// Whether a member is compressed in the archive.
     pub(super) fn is_packed(&self, path: &Path) -> bool {
         self.member(path).is_some_and(|member| match &member.data {
@@ -268,7 +277,9 @@ impl Archive {
         };
         let mut below = self.below(inner);
         // A single piped file has the empty name.
-        (inner == Path::new("") && !self.members.contains_key(inner)) || below.any(|(name, _)| name != inner)
+        (inner == Path::new("") && !self.members.contains_key(inner))
+            || self.directories.contains_key(inner)
+            || below.any(|(name, _)| name != inner)
     }
 
     /// Lists the direct children of a directory.
@@ -292,6 +303,11 @@ impl Archive {
                 found.push(path);
             }
         }
+        let directories = self.directories.range::<Path, _>((Bound::Excluded(inner), Bound::Unbounded));
+        let directories = directories.map_while(|(name, _)| name.strip_prefix(inner).ok()?.components().next());
+        found.extend(directories.map(|child| folder.join(child)));
+        found.sort();
+        found.dedup();
         Some(found)
     }
 

@@ -1,7 +1,8 @@
 //! Uniform access to files on disk and in archives.
 
 use super::archive::{Archive, Judge, is_archive};
-use super::{Buffer, BufferId, Lease, MemoryBudget, Opening, STDIN, Source, is_device};
+use super::overlay::{Overlay, Target};
+use super::{Buffer, BufferId, Bytes, Lease, MemoryBudget, Opening, STDIN, Source, is_device};
 use crate::error::{Error, Place, Result};
 use crate::problem::{Code, Problem, Problems};
 use std::fs::File;
@@ -18,6 +19,16 @@ pub enum Files {
     Disk,
     /// The members of an archive, named as if it were a directory: `backup.tar.gz/node1/meta.properties`.
     Archive(Arc<Archive>),
+    /// Other files, with some changes in memory.
+    Overlay(Arc<Files>, Arc<Overlay>),
+}
+
+/// Who owns a file, and its Unix permission bits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Access {
+    pub uid: u32,
+    pub gid: u32,
+    pub mode: u32,
 }
 
 impl Files {
@@ -63,14 +74,20 @@ impl Files {
         match self {
             Self::Disk => None,
             Self::Archive(archive) => Some(archive),
+            Self::Overlay(base, _) => base.archive(),
         }
     }
 
     /// Returns a lease on the archive's shared decompression budget or, on disk, on a new budget of `own` bytes.
     pub fn lease(&self, own: u64) -> Lease {
+        Lease::of(self.archive().map_or_else(|| MemoryBudget::new(own), |archive| archive.budget().clone()))
+    }
+
+    /// Where the content of a path is. Only an overlay sends it elsewhere.
+    fn resolve(&self, path: &Path) -> Option<Target<'_>> {
         match self {
-            Self::Disk => Lease::of(MemoryBudget::new(own)),
-            Self::Archive(archive) => Lease::of(archive.budget().clone()),
+            Self::Overlay(base, overlay) => Some(overlay.resolve(base, path)),
+            _ => None,
         }
     }
 
@@ -90,11 +107,13 @@ impl Files {
     /// # Errors
     /// On an I/O error, or when the member cannot be read.
     pub fn open(&self, source: &Source, path: &Path, opening: Opening, problems: &mut Problems) -> Result<BufferId> {
-        let Self::Archive(archive) = self else {
-            return source.open(path, opening);
+        let (bytes, fault) = match (self.resolve(path), self) {
+            (Some(Target::Path(files, path)), _) => return files.open(source, &path, opening, problems),
+            (Some(Target::Content(content)), _) => (Bytes::Owned(content.into()), None),
+            (Some(Target::Nothing), _) => return Err(Error::io(io::ErrorKind::NotFound.into(), path)),
+            (None, Self::Archive(archive)) => archive.bytes(path, None).map_err(|e| Error::io(e, path))?,
+            (None, _) => return source.open(path, opening),
         };
-        let content = archive.bytes(path, None);
-        let (bytes, fault) = content.map_err(|e| Error::io(e, path))?;
         if let Some(what) = fault {
             problems.push(bad_member(path, &what));
         }
@@ -106,16 +125,22 @@ impl Files {
     /// # Errors
     /// On an I/O error, or when the member cannot be read.
     pub fn head(&self, path: &Path, limit: u64) -> io::Result<(Vec<u8>, u64)> {
-        let Self::Archive(archive) = self else {
-            let file = open_regular(path)?;
-            let size = file.metadata()?.len();
-            let mut bytes = Vec::new();
-            file.take(limit).read_to_end(&mut bytes)?;
-            return Ok((bytes, size));
-        };
-        let (bytes, _) = archive.bytes(path, Some(limit))?;
-        let size = archive.size(path).unwrap_or(0);
-        Ok((first(&bytes, limit).to_vec(), size))
+        match (self.resolve(path), self) {
+            (Some(Target::Path(files, path)), _) => files.head(&path, limit),
+            (Some(Target::Content(content)), _) => Ok((first(content, limit).to_vec(), content.len() as u64)),
+            (Some(Target::Nothing), _) => Err(io::ErrorKind::NotFound.into()),
+            (None, Self::Archive(archive)) => {
+                let (bytes, _) = archive.bytes(path, Some(limit))?;
+                Ok((first(&bytes, limit).to_vec(), archive.size(path).unwrap_or(0)))
+            }
+            (None, _) => {
+                let file = open_regular(path)?;
+                let size = file.metadata()?.len();
+                let mut bytes = Vec::new();
+                file.take(limit).read_to_end(&mut bytes)?;
+                Ok((bytes, size))
+            }
+        }
     }
 
     /// The last bytes of a file.
@@ -123,54 +148,84 @@ impl Files {
     /// # Errors
     /// On an I/O error, or when the member cannot be read.
     pub fn tail(&self, path: &Path, limit: u64) -> io::Result<Vec<u8>> {
-        let Self::Archive(archive) = self else {
-            let mut file = open_regular(path)?;
-            let size = file.seek(SeekFrom::End(0))?;
-            file.seek(SeekFrom::Start(size.saturating_sub(limit)))?;
-            let mut bytes = Vec::new();
-            file.take(limit).read_to_end(&mut bytes)?;
-            return Ok(bytes);
-        };
-        archive.tail(path, usize::try_from(limit).unwrap_or(usize::MAX))
+        match (self.resolve(path), self) {
+            (Some(Target::Path(files, path)), _) => files.tail(&path, limit),
+            (Some(_), _) => Err(io::ErrorKind::NotFound.into()),
+            (None, Self::Archive(archive)) => archive.tail(path, usize::try_from(limit).unwrap_or(usize::MAX)),
+            (None, _) => {
+                let mut file = open_regular(path)?;
+                let size = file.seek(SeekFrom::End(0))?;
+                file.seek(SeekFrom::Start(size.saturating_sub(limit)))?;
+                let mut bytes = Vec::new();
+                file.take(limit).read_to_end(&mut bytes)?;
+                Ok(bytes)
+            }
+        }
+    }
+
+    /// What is at a path, following links, and its size in bytes. `None` if nothing is.
+    fn stat(&self, path: &Path) -> Option<(EntryKind, u64)> {
+        match (self.resolve(path), self) {
+            (Some(Target::Path(files, path)), _) => files.stat(&path),
+            (Some(Target::Content(content)), _) => Some((EntryKind::File, content.len() as u64)),
+            (Some(Target::Nothing), _) => None,
+            (None, Self::Archive(archive)) => match archive.size(path) {
+                Some(size) => Some((EntryKind::File, size)),
+                None => archive.is_dir(path).then_some((EntryKind::Folder, 0)),
+            },
+            (None, _) => path.metadata().ok().map(|metadata| (EntryKind::new(metadata.file_type()), metadata.len())),
+        }
     }
 
     /// The file size in bytes; `None` if it does not exist.
     pub fn size(&self, path: &Path) -> Option<u64> {
-        match self {
-            Self::Disk => path.metadata().ok().map(|metadata| metadata.len()),
-            Self::Archive(archive) => archive.size(path),
-        }
+        self.stat(path).map(|(_, size)| size)
     }
 
     /// Whether there is a regular file at a path.
     pub fn is_file(&self, path: &Path) -> bool {
-        match self {
-            Self::Disk => path.is_file(),
-            Self::Archive(archive) => archive.size(path).is_some(),
-        }
+        self.stat(path).is_some_and(|(kind, _)| kind == EntryKind::File)
     }
 
     /// Whether there is a directory at a path.
     pub fn is_dir(&self, path: &Path) -> bool {
-        match self {
-            Self::Disk => path.is_dir(),
-            Self::Archive(archive) => archive.is_dir(path),
-        }
+        self.stat(path).is_some_and(|(kind, _)| kind == EntryKind::Folder)
     }
 
     /// Whether the path is something other than a regular file, such as a directory or a pipe.
     pub fn is_irregular(&self, path: &Path) -> bool {
-        match self {
-            Self::Disk => path.metadata().is_ok_and(|m| !m.is_file()),
-            Self::Archive(archive) => archive.size(path).is_none(),
+        self.stat(path).is_some_and(|(kind, _)| kind != EntryKind::File)
+    }
+
+    /// Whether the path is a symlink on disk. Those in an archive are resolved when it is opened.
+    pub fn is_link(&self, path: &Path) -> bool {
+        match self.resolve(path) {
+            Some(Target::Path(files, path)) => files.is_link(&path),
+            _ => matches!(self, Self::Disk) && path.is_symlink(),
         }
     }
 
     /// Whether the path no longer exists, even as a dangling symlink.
     pub fn is_gone(&self, path: &Path) -> bool {
-        match self {
-            Self::Disk => path.symlink_metadata().is_err(),
-            Self::Archive(archive) => archive.size(path).is_none(),
+        self.stat(path).is_none() && !self.is_link(path)
+    }
+
+    /// The same path for all that lead to one place.
+    pub fn canonical(&self, path: &Path) -> PathBuf {
+        matches!(self, Self::Disk).then(|| path.canonicalize().ok()).flatten().unwrap_or_else(|| path.into())
+    }
+
+    /// The owner and mode of a file or directory, on Unix or in a tar archive.
+    pub fn access(&self, path: &Path) -> Option<Access> {
+        match (self.resolve(path), self) {
+            (Some(Target::Path(files, path)), _) => files.access(&path),
+            (None, Self::Archive(archive)) => archive.access(path),
+            #[cfg(unix)]
+            (None, _) => {
+                use std::os::unix::fs::MetadataExt as _;
+                path.metadata().ok().map(|m| Access { uid: m.uid(), gid: m.gid(), mode: m.mode() & 0o7777 })
+            }
+            _ => None,
         }
     }
 
@@ -179,16 +234,7 @@ impl Files {
     /// # Errors
     /// On an I/O error.
     pub fn list(&self, folder: &Path) -> io::Result<Vec<PathBuf>> {
-        match self {
-            Self::Disk => {
-                let entries = std::fs::read_dir(folder)?;
-                entries.map(|entry| Ok(entry?.path())).collect()
-            }
-            Self::Archive(archive) => {
-                let missing = || io::Error::from(io::ErrorKind::NotFound);
-                archive.list(folder).ok_or_else(missing)
-            }
-        }
+        Ok(self.entries(folder)?.into_iter().map(|entry| entry.path).collect())
     }
 
     /// Lists a directory's entries, unordered. Symlinks are not followed.
@@ -196,37 +242,36 @@ impl Files {
     /// # Errors
     /// On an I/O error.
     pub fn entries(&self, folder: &Path) -> io::Result<Vec<Entry>> {
-        let Self::Archive(archive) = self else {
-            let entries = std::fs::read_dir(folder)?;
-            let entry = |entry: io::Result<std::fs::DirEntry>| {
-                let entry = entry?;
-                let kind = match entry.file_type()? {
-                    kind if kind.is_symlink() => EntryKind::Link,
-                    kind if kind.is_dir() => EntryKind::Folder,
-                    kind if kind.is_file() => EntryKind::File,
-                    _ => EntryKind::Other,
+        let entry = |path: PathBuf| Some(Entry { kind: self.stat(&path)?.0, path });
+        match self {
+            Self::Disk => {
+                let entries = std::fs::read_dir(folder)?;
+                entries
+                    .map(|entry| entry.and_then(|e| Ok(Entry { kind: EntryKind::new(e.file_type()?), path: e.path() })))
+                    .collect()
+            }
+            Self::Archive(archive) => {
+                Ok(archive.list(folder).ok_or(io::ErrorKind::NotFound)?.into_iter().filter_map(entry).collect())
+            }
+            Self::Overlay(base, overlay) => {
+                let Target::Path(files, real) = overlay.resolve(base, folder) else {
+                    return Err(io::ErrorKind::NotFound.into());
                 };
-                let path = entry.path();
-                Ok(Entry { path, kind })
-            };
-            return entries.map(entry).collect();
-        };
-        let missing = || io::Error::from(io::ErrorKind::NotFound);
-        let paths = archive.list(folder).ok_or_else(missing)?;
-        let entry = |path: PathBuf| {
-            let kind = match archive.size(&path) {
-                Some(_) => EntryKind::File,
-                None => EntryKind::Folder,
-            };
-            Entry { path, kind }
-        };
-        Ok(paths.into_iter().map(entry).collect())
+                let mut entries = files.entries(&real)?;
+                entries
+                    .iter_mut()
+                    .for_each(|entry| entry.path = folder.join(entry.path.file_name().unwrap_or_default()));
+                entries.retain(|entry| overlay.children(folder).all(|changed| *changed != entry.path));
+                entries.extend(overlay.children(folder).cloned().filter_map(entry));
+                Ok(entries)
+            }
+        }
     }
 
     /// The parent directory; `None` for an archive's root.
     pub fn above(&self, folder: &Path) -> Option<PathBuf> {
-        match self {
-            Self::Archive(archive) if folder == &**archive.path() => None,
+        match self.archive() {
+            Some(archive) if folder == &**archive.path() => None,
             // The directory "x" is in "", and "." in "..".
             _ => Some(match folder.parent() {
                 Some(parent) if folder.file_name().is_some() => parent.to_path_buf(),
@@ -252,6 +297,17 @@ pub enum EntryKind {
     Link,
     /// A pipe, a socket, a device.
     Other,
+}
+
+impl EntryKind {
+    fn new(kind: std::fs::FileType) -> Self {
+        match kind {
+            _ if kind.is_symlink() => Self::Link,
+            _ if kind.is_dir() => Self::Folder,
+            _ if kind.is_file() => Self::File,
+            _ => Self::Other,
+        }
+    }
 }
 
 fn is_pipe(metadata: &std::fs::Metadata) -> bool {

@@ -99,14 +99,11 @@ impl Browser {
         browser
     }
 
-    /// Diagnoses the state, unless that is done. A large one is checked for damage first, and then thoroughly.
+    /// Diagnoses the state, unless that is done.
     fn start_diagnosis(&mut self) {
         let world = self.world.clone();
-        let is_done = world.health.as_ref().is_some_and(|health| health.is_thorough);
-        self.diagnosis = (!is_done).then(|| {
-            self.world.work.start(move |watch| {
-                Health::check(&world.state, world.here.is_end, &world.input.copies, world.health.is_some(), watch)
-            })
+        self.diagnosis = world.health.is_none().then(|| {
+            self.world.work.start(move |watch| Health::check(&world.state, world.here.is_end, &world.input, watch))
         });
     }
 
@@ -527,10 +524,9 @@ impl Browser {
 
     /// Collects background results, syncs the details with the selection, and fits the views to their panels.
     pub(super) fn update(&mut self, size: (u16, u16)) {
-        while let Some(health) = take_result(&mut self.diagnosis) {
+        if let Some(health) = take_result(&mut self.diagnosis) {
             self.world.health = Some(Arc::new(health));
             self.world.revision += 1;
-            self.start_diagnosis();
         }
         // The verdict comes first, and only the screens that show events pay for them.
         let shows_events = match self.current() {

@@ -2,16 +2,17 @@
 
 use super::work::Watch;
 use super::world::Input;
-use crate::audit::{Audit, Effort, Parameters, rule};
-use crate::diagnosis::{Cause, Situation, capital, judged, look, sentence};
-use crate::error::{Error, ErrorKind};
+use crate::audit::rule;
+use crate::diagnosis::{DiagnoseOptions, Situation};
+use crate::error::Error;
+use crate::evidence::{Cluster, Incomplete, Node, collect};
 use crate::ids::{Offset, Timestamp};
 use crate::image::{State, Stop, Timeline};
-use crate::log::{Log, Options};
-use crate::overview::{Comparison, Incomplete, Report};
-use crate::page::{Page, Row, Tone, about, steps, test_for};
+use crate::log::Options;
+use crate::page::{Page, Row, Tone, about, fix_rows, loss_rows, not_seen, step_rows, test_for};
+use crate::plan::{Assessment, assess};
 use crate::problem::Severity;
-use crate::tree::Secrets;
+use crate::text::{capital, sentence};
 use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -28,8 +29,6 @@ pub(super) struct Health {
     pub(super) is_stopped: bool,
     /// Whether the state lacks records that could not be decoded.
     pub(super) is_incomplete: bool,
-    /// Whether all rules ran. The first check of a large state only looks for damage.
-    pub(super) is_thorough: bool,
 }
 
 #[derive(Debug)]
@@ -59,91 +58,71 @@ pub(super) fn open(
     options: &Options,
     watch: &Watch,
 ) -> Result<(Stop, Input), Error> {
-    let opened = |(timeline, stop), copies| {
-        let timeline = Some(Arc::new(Mutex::new(timeline)));
-        (
-            stop,
-            Input { paths: paths.to_vec(), copies, server_properties: Vec::new(), options: options.clone(), timeline },
-        )
-    };
-    let dirs = match paths {
-        [path] => match Timeline::open(path, options.clone(), watch) {
-            Ok(only) => return Ok(opened(only, Vec::new())),
-            Err(error) => match error.kind() {
-                ErrorKind::SeveralMetadata { folders, .. } => folders.clone(),
-                _ => return Err(error),
-            },
-        },
-        _ => paths.to_vec(),
-    };
-    let whole = Options { at: None, ..options.clone() };
-    let mut copies: Vec<_> = dirs.into_iter().map(|dir| read_copy(dir, &whole)).collect();
-    copies.sort_by_key(|(epoch, copy)| Reverse((*epoch, copy.end.clone().ok())));
-    let copies: Vec<NodeCopy> = copies.into_iter().map(|(_, copy)| copy).collect();
-    let path = copy.or(copies.first().map(|copy| &*copy.path)).unwrap_or(Path::new(""));
-    Ok(opened(Timeline::open(path, options.clone(), watch)?, copies))
+    let mut evidence = collect(paths, &[], &Options { at: None, ..options.clone() });
+    if evidence.clusters.is_empty() && !evidence.unreadable.is_empty() {
+        return Err(evidence.unreadable.remove(0));
+    }
+    let mut copies = Vec::new();
+    for cluster in &evidence.clusters {
+        let mut order: Vec<_> = cluster.refs().collect();
+        order.sort_by_key(|&node| Reverse((node == cluster.best, cluster.nodes[node].log_end())));
+        let nodes = order.into_iter().map(|node| &cluster.nodes[node]);
+        copies.extend(nodes.filter(|node| !node.log.files().is_empty()).map(|node| NodeCopy::new(node)));
+    }
+    copies.extend(evidence.unreadable.iter().filter_map(|error| {
+        let path = error.place().file.as_deref()?.to_owned();
+        Some(NodeCopy { path, node: None, cluster: None, end: Err(error.to_string()) })
+    }));
+    let newest = copies.first().map(|copy| &copy.path).or(paths.first()).map_or(Path::new(""), PathBuf::as_path);
+    let (timeline, stop) = Timeline::open(copy.unwrap_or(newest), options.clone(), watch)?;
+    if copies.len() == 1 {
+        copies.clear();
+    }
+    let mut clusters = evidence.clusters.iter();
+    let nodes = clusters.find(|cluster| has_copy(cluster, &stop.state)).into_iter().flat_map(|cluster| &cluster.nodes);
+    let server_properties = nodes.filter_map(|node| node.config.clone()).collect();
+    let timeline = Some(Arc::new(Mutex::new(timeline)));
+    Ok((stop, Input { paths: paths.to_vec(), copies, server_properties, options: options.clone(), timeline }))
 }
 
-/// A copy, and the epoch of its last record.
-fn read_copy(path: PathBuf, options: &Options) -> (i32, NodeCopy) {
-    let log = match Log::open(&path, options) {
-        Ok(log) => log,
-        Err(error) => return (-1, NodeCopy { path, node: None, cluster: None, end: Err(error.to_string()) }),
-    };
-    let meta = log.side_files().meta_properties.as_ref();
-    let last = log.batches().rfind(|batch| batch.is_applied()).map(|batch| *batch.header());
-    let copy = NodeCopy {
-        path,
-        node: meta.and_then(|meta| meta.node_id).map(|id| id.0),
-        cluster: meta.and_then(|meta| meta.cluster_id.clone()),
-        end: Ok((
-            log.end().map_or(Offset(-1), |end| end.plus(-1)),
-            last.map_or(Timestamp(-1), |last| last.max_timestamp),
-        )),
-    };
-    (last.map_or(-1, |last| last.epoch.0), copy)
+/// Whether a state was read from one of a cluster's nodes.
+fn has_copy(cluster: &Cluster, state: &State) -> bool {
+    cluster.nodes.iter().any(|node| node.log.path() == state.image().log().path())
+}
+
+impl NodeCopy {
+    fn new(node: &Node) -> Self {
+        let last = node.log.batches().rfind(|batch| batch.is_applied());
+        let time = last.map_or(Timestamp(-1), |last| last.header().max_timestamp);
+        Self {
+            path: node.log.path().to_owned(),
+            node: node.id().map(|id| id.0),
+            cluster: node.cluster_id().map(str::to_owned),
+            end: Ok((node.log.end().map_or(Offset(-1), |end| end.plus(-1)), time)),
+        }
+    }
 }
 
 impl Health {
-    /// Diagnoses a state, and at the end of the log also compares the `copies`. Unless `thorough` is set, a very
-    /// large state is only checked for damage. None if canceled.
-    pub(super) fn check(
-        state: &State,
-        is_end: bool,
-        copies: &[NodeCopy],
-        thorough: bool,
-        watch: &Watch,
-    ) -> Option<Self> {
-        let log = state.image().log();
-        let mut parameters = Parameters::default();
-        parameters.given.earlier = !is_end;
-        let effort = if thorough { Effort::Full } else { Effort::First };
-        let is_thorough = effort.takes(log);
-        let audit = if is_thorough { look(log, &parameters, effort, watch)? } else { Audit::unruled(state.clone()) };
-        let diagnosis = Report::of(&audit, log.path(), Secrets::Masked).diagnosis;
+    /// At the end of the log, diagnoses the whole cluster as its files are now. Of an earlier state only the log knows.
+    /// None if canceled.
+    pub(super) fn check(state: &State, is_end: bool, input: &Input, watch: &Watch) -> Option<Self> {
+        let paths = if is_end { input.paths.as_slice() } else { &[] };
+        let evidence = collect(paths, &[], &Options { at: None, ..input.options.clone() });
+        let alone = || Cluster::new(vec![Arc::new(Node::from_log(Arc::clone(state.image().log())))]);
+        let cluster = evidence.clusters.into_iter().find(|cluster| has_copy(cluster, state)).unwrap_or_else(alone);
+        let mut options = DiagnoseOptions::default();
+        options.rules.given.earlier = !is_end;
+        let assessment = assess(cluster, &options, watch)?;
         let incomplete = Incomplete::of(state).map(|incomplete| incomplete.summary.join(" "));
-        let first_step = diagnosis.problems.first().and_then(|cause| steps(&cause.problem).next());
-        let notes = judged(&audit).into_iter().filter(|problem| problem.severity == Severity::Info);
-        let notes: Vec<Cause> = notes.map(|problem| Cause { problem, also: Vec::new(), more: 0, offline: 0 }).collect();
-        let mut health = Self {
+        let unseen = || not_seen(&assessment).map(|row| format!("Not seen: {}.", row.words));
+        Some(Self {
             is_incomplete: incomplete.is_some(),
-            verdict: incomplete.unwrap_or_else(|| diagnosis.headline()),
-            next_step: first_step.map(|step| match step.label.as_str() {
-                "fix" => sentence(&step.words),
-                condition => format!("{}: {}.", capital(condition), step.words),
-            }),
-            problems: diagnosis.problems.iter().chain(&notes).map(describe).collect(),
-            is_stopped: matches!(diagnosis.situation, Situation::Stopped { .. }),
-            is_thorough,
-        };
-        if is_end
-            && is_thorough
-            && let Some(problem) = compare(copies, log.options())
-        {
-            (health.verdict, health.next_step) = (problem.message.clone(), None);
-            health.problems.insert(0, problem);
-        }
-        Some(health)
+            verdict: incomplete.unwrap_or_else(|| assessment.headline()),
+            next_step: assessment.next_step().or_else(unseen),
+            problems: (0..assessment.diagnosis.causes.len()).map(|index| describe(&assessment, index)).collect(),
+            is_stopped: matches!(assessment.diagnosis.situation, Situation::Stopped { .. }),
+        })
     }
 
     /// The number of problems of a severity.
@@ -152,32 +131,23 @@ impl Health {
     }
 }
 
-/// The disagreement between copies, if there is one.
-fn compare(copies: &[NodeCopy], options: &Options) -> Option<Problem> {
-    let logs = copies
-        .iter()
-        .filter_map(|copy| Some((copy.path.to_string_lossy().into_owned(), Log::open(&copy.path, options).ok()?)));
-    let (paths, states): (Vec<_>, Vec<_>) = logs.map(|(path, log)| (path, State::read(Arc::new(log)))).unzip();
-    if states.len() < 2 {
-        return None;
-    }
-    let (severity, message) = Comparison::of(&paths, &states, options, false, states.len() < copies.len()).headline();
-    let severity = severity.filter(|severity| *severity > Severity::Info)?;
+fn describe(assessment: &Assessment, index: usize) -> Problem {
+    let Assessment { cluster, diagnosis, plan } = assessment;
+    let cause = &diagnosis.causes[index];
+    let (problem, title) = (&cause.problem, cause.title(cluster));
     let mut details = Page::default();
-    details.line(&message, Tone::of(severity));
-    Some(Problem { severity, code: "compare", message, details })
-}
-
-fn describe(cause: &Cause) -> Problem {
-    let problem = &cause.problem;
-    let mut details = Page::default();
-    details.line(cause.sentence(), Tone::of(problem.severity).unwrap_or(Tone::Heading));
+    details.line(sentence(&title), Tone::of(problem.severity).unwrap_or(Tone::Heading));
     details.gap();
     let mut rows = about(cause);
     let all = test_for(problem.code);
     rows.extend(all.map(|test| Row::new("all of them", "as a table").leading_to(format!("?{test}"))));
     rows.extend(problem.kafka.as_ref().map(|kafka| Row::new("Kafka", kafka)));
-    rows.extend(steps(problem));
+    if plan.has_only_fixes() || !cause.needs_action() {
+        rows.extend(fix_rows(assessment, index));
+    } else {
+        rows.extend(loss_rows(assessment));
+        rows.extend(step_rows(assessment, &|own| own == index));
+    }
     rows.extend(rule(problem.code).map(|rule| Row::new("means", rule.meaning)));
     let objects = problem.evidence.iter().flat_map(|evidence| &evidence.objects);
     let others = objects.filter(|object| rows.iter().all(|row| row.leads_to.as_ref() != Some(&object.path)));
@@ -185,5 +155,5 @@ fn describe(cause: &Cause) -> Problem {
     details.rows(rows);
     details.gap();
     details.rows(others);
-    Problem { severity: problem.severity, code: problem.code.as_str(), message: capital(&problem.summary), details }
+    Problem { severity: problem.severity, code: problem.code.as_str(), message: capital(&title), details }
 }

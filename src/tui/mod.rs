@@ -45,7 +45,7 @@ pub use theme::Theme;
 
 use crate::error::{Denied, Error, ErrorKind};
 use crate::ids::Timestamp;
-use crate::log::{self, metadata_folders};
+use crate::log::{self, discover};
 use crate::tree::Secrets;
 use keys::{Command, Key};
 use model::{Action, Content, Effect, Model, Reading};
@@ -326,9 +326,9 @@ fn file_sizes(path: &Path) -> Vec<(String, u64)> {
     if !path.is_dir() {
         return Vec::new();
     }
-    let found = metadata_folders(path, &log::Options::default()).unwrap_or_default();
+    let found = log::Options::default().storage(path).and_then(|files| discover(&files, path)).unwrap_or_default();
     let files = found
-        .folders
+        .metadata_dirs
         .iter()
         .filter_map(|folder| folder.read_dir().ok())
         .flatten()

@@ -23,7 +23,7 @@ pub fn check_epochs(state: &State) -> Problems {
 
 /// Tracks the epochs across segments.
 #[derive(Debug, Default)]
-pub(super) struct Epochs {
+struct Epochs {
     epoch: Option<Epoch>,
     highest: Option<Epoch>,
     leader: Option<NodeId>,
@@ -36,7 +36,7 @@ pub(super) struct Epochs {
 impl Epochs {
     /// Processes the next batch of the log.
     // Kafka: LeaderState appends the LeaderChangeMessage before anything else of its epoch.
-    pub(super) fn batch(&mut self, batch: &Batch<'_>, problems: &mut Problems) {
+    fn batch(&mut self, batch: &Batch<'_>, problems: &mut Problems) {
         if !batch.is_trusted() {
             self.next = None;
             return;
@@ -94,7 +94,7 @@ impl Epochs {
     }
 
     /// Compares `leader-epoch-checkpoint` and `quorum-state` with the log.
-    pub(super) fn check(&self, state: &State, problems: &mut Problems) {
+    fn check(&self, state: &State, problems: &mut Problems) {
         let log = state.image().log();
         if let Some(file) = &log.side_files().leader_epochs {
             self.leader_epochs(file, log, problems);

@@ -1,136 +1,31 @@
-//! Verifies each snapshot by replaying the log up to its end and comparing the states.
+//! Compares the state that a node loads from its newest snapshot with the one that a replay of its log gives.
 //!
 //! If they differ, nodes that start from the snapshot diverge from nodes that replay the log. Kafka never compares the
 //! two.
 
 use crate::diff::{Action, Difference, Selection, diff};
-use crate::error::{Place, Result};
-use crate::ids::{Epoch, Offset};
+use crate::error::Place;
 use crate::image::{Records, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs;
-use crate::log::{Base, FileKind, Log, Moment, Options, Trust};
 use crate::model::{FieldChange, Id, Value};
-use crate::problem::{Code, Problem, Problems, Severity};
+use crate::problem::{Code, Fix, Problem, Problems, Severity};
 use std::convert::Infallible;
-use std::path::Path;
 use std::sync::Arc;
 
-/// The result of verifying one snapshot.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Proof {
-    pub path: Arc<Path>,
-    /// Its end offset, exclusive.
-    pub end: Offset,
-    /// The epoch in its name.
-    pub epoch: Epoch,
-    pub verdict: Verdict,
-}
-
-/// How a snapshot compares to the replayed log.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
-    Equal {
-        /// The first offset that was replayed.
-        from: Offset,
-    },
-    Differs {
-        /// The first offset that was replayed.
-        from: Offset,
-        /// How many objects differ for no known reason.
-        unexplained: u64,
-        /// How many differ because of known limits of this metadata.version or of Kafka's snapshot writer.
-        explained: u64,
-    },
-    /// The comparison was impossible, for the given reason.
-    Unproven(String),
-}
-
-/// Verifies up to `most` of the newest finished snapshots in a directory, oldest first. Reports each difference as a
-/// problem. Rereads the log for every snapshot.
-///
-/// # Errors
-/// Same as [`Log::open`].
-pub fn prove(path: &Path, options: &Options, most: usize, problems: &mut Problems) -> Result<Vec<Proof>> {
-    let options = Options { at: None, trust: Trust::Checked, ..options.clone() };
-    let log = Log::open(path, &options)?;
-    let used = log.checkpoint().map(|file| Arc::clone(file.path()));
-    let passed = log.passed_over().iter().map(|file| Arc::clone(&file.path));
-    let mut checkpoints: Vec<(Offset, Epoch, Arc<Path>)> = used
-        .into_iter()
-        .chain(passed)
-        .filter_map(|path| match FileKind::of_finished_checkpoint(&path)? {
-            // The 0-0 snapshot comes from format, not from the log.
-            FileKind::Checkpoint { end, epoch } if end > Offset(0) => Some((end, epoch, path)),
-            _ => None,
-        })
-        .collect();
-    checkpoints.sort();
-    checkpoints.drain(..checkpoints.len().saturating_sub(most));
-    let mut proofs = Vec::new();
-    for (end, epoch, checkpoint) in checkpoints {
-        let verdict = one(path, &log, &options, (end, &checkpoint), problems);
-        proofs.push(Proof { path: checkpoint, end, epoch, verdict });
+/// Reports each object that differs between `replayed`, read from an earlier base, and `loaded`, read from the newest
+/// snapshot. Nothing if they end at different offsets: the log then does not reach the snapshot.
+pub fn check_snapshot(replayed: &State, loaded: &State) -> Problems {
+    let mut problems = Problems::default();
+    let has_same_end = replayed.image().provenance().offset == loaded.image().provenance().offset;
+    if let Some(snapshot) = loaded.image().log().checkpoint().filter(|_| has_same_end) {
+        let (writer, place) = (Writer::of(replayed), Place::file(Arc::clone(snapshot.path())));
+        let Ok(()) = diff(replayed, loaded, &Selection::of_snapshot(), &mut |difference: Difference| {
+            problems.push(problem(&difference, writer.cause(&difference), replayed, place.clone()));
+            Ok::<_, Infallible>(())
+        });
     }
-    Ok(proofs)
-}
-
-fn one(
-    path: &Path,
-    log: &Log,
-    options: &Options,
-    (end, checkpoint): (Offset, &Arc<Path>),
-    problems: &mut Problems,
-) -> Verdict {
-    if log.folder().is_none() {
-        return Verdict::Unproven("it was given without its directory, which has the log".into());
-    }
-    match log.log_end() {
-        Some(log_end) if log_end >= end => {}
-        Some(log_end) => {
-            let last = log_end.plus(-1);
-            return Verdict::Unproven(format!("the log ends at offset {last}, before it does"));
-        }
-        None => return Verdict::Unproven("there is no log".into()),
-    }
-    let up_to = Options { at: Some(Moment::Offset(end.plus(-1))), base: Base::Earliest, ..options.clone() };
-    let replayed = match Log::open(path, &up_to) {
-        Ok(replayed) => Arc::new(replayed),
-        Err(error) => return Verdict::Unproven(error.to_string()),
-    };
-    if replayed.checkpoint().is_some_and(|base| base.path() == checkpoint) {
-        return Verdict::Unproven("the log before it is gone, and no older snapshot is there".into());
-    }
-    let written = match Log::open(checkpoint, options) {
-        Ok(written) => State::read(Arc::new(written)),
-        Err(error) => return Verdict::Unproven(format!("it cannot be read: {error}")),
-    };
-    let from = replayed.apply_from();
-    let replayed = State::read(replayed);
-    let lost = |state: &State| state.problems().is_damaged();
-    let damaged = if lost(&written) {
-        Some("the snapshot is damaged")
-    } else if lost(&replayed) {
-        Some("the log is damaged before the snapshot ends, so the replay may be incomplete")
-    } else {
-        None
-    };
-    let writer = Writer::of(&replayed);
-    let (mut explained, mut unexplained) = (0u64, 0u64);
-    let mut found = |difference: Difference| {
-        let cause = writer.cause(&difference);
-        match cause {
-            Some(_) => explained = explained.saturating_add(1),
-            None => unexplained = unexplained.saturating_add(1),
-        }
-        problems.push(problem(&difference, cause, damaged, &replayed, &written, checkpoint));
-        Ok::<_, Infallible>(())
-    };
-    let Ok(()) = diff(&replayed, &written, &Selection::of_snapshot(), &mut found);
-    match (explained, unexplained) {
-        (0, 0) => Verdict::Equal { from },
-        _ => Verdict::Differs { from, unexplained, explained },
-    }
+    problems
 }
 
 /// Models what Kafka's snapshot writer cannot represent at a state's feature levels.
@@ -182,91 +77,39 @@ impl<'a> Writer<'a> {
     }
 }
 
-fn problem(
-    difference: &Difference,
-    cause: Option<String>,
-    damaged: Option<&str>,
-    replayed: &State,
-    written: &State,
-    checkpoint: &Arc<Path>,
-) -> Problem {
-    let object = difference.path();
-    let mut words = match difference.action {
-        Action::Added => {
-            format!("{object} is in the snapshot but not in the log replayed up to its end")
-        }
-        Action::Removed => {
-            format!("{object} is in the log replayed up to the snapshot's end, but not in the snapshot")
-        }
-        Action::Recreated => format!("{object} is a different topic in the snapshot than in the log"),
-        Action::Renumbered => format!("{object} has a different id in the snapshot than in the log"),
-        _ => {
-            let names: Vec<&str> = difference.fields.iter().map(|field| &*field.name).collect();
-            format!("{object} differs in {}", names.join(", "))
-        }
+fn problem(difference: &Difference, cause: Option<String>, replayed: &State, place: Place) -> Problem {
+    let (name, object) =
+        (place.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default().display(), difference.words());
+    let summary = match difference.action {
+        Action::Added => format!("{name} has {object}, which the log does not have"),
+        Action::Removed => format!("{name} lacks {object}, which the log has"),
+        Action::Recreated | Action::Renumbered => format!("{name} has another id for {object} than the log"),
+        Action::Changed => format!("{name} has another value for {object} than the log"),
     };
-    if let Some(cause) = &cause {
-        words.push_str(": ");
-        words.push_str(cause);
-    }
-    let in_checkpoint = difference.after.and_then(|at| written.image().log().origin(at));
-    let place = match in_checkpoint {
-        Some(origin) => Place::file(origin.file).at(origin.position).offset(origin.offset),
-        None => Place::file(Arc::clone(checkpoint)),
-    };
-    let mut problem = Problem::new(Code::SnapshotDiffers, place.clone(), words);
-    let is_volatile = difference.action == Action::Changed && difference.fields.iter().all(|field| field.volatile);
-    if cause.is_some() || is_volatile {
-        problem = problem.severity(Severity::Info);
-    }
+    let summary = cause.iter().fold(summary, |summary, cause| format!("{summary}: {cause}"));
+    let mut problem = Problem::new(Code::SnapshotDiffers, place.clone(), summary);
     if difference.action == Action::Changed {
         let side = |pick: fn(&FieldChange) -> &Option<Value>| {
             let all = difference.fields.iter().map(|field| {
-                let value = pick(field).as_ref();
-                let text = value.map_or_else(|| "absent".to_owned(), Value::inline);
+                let text = pick(field).as_ref().map_or_else(|| "absent".to_owned(), Value::inline);
                 format!("{} {text}", field.name)
             });
             all.collect::<Vec<_>>().join(", ")
         };
         problem = problem.values(side(|field| &field.before), side(|field| &field.after));
     }
-    let in_log = difference.before.and_then(|at| replayed.image().log().origin(at));
-    if let Some(origin) = in_log {
+    if let Some(origin) = difference.before.and_then(|record| replayed.image().log().origin(record)) {
         let other = Place::file(origin.file).at(origin.position).offset(origin.offset);
         problem = problem.against(other, "the record of the log that last set it");
     }
-    if let Some(why) = damaged {
-        problem.because = Some((place, why.to_owned()));
+    let is_volatile = difference.action == Action::Changed && difference.fields.iter().all(|field| field.volatile);
+    match difference.id {
+        _ if cause.is_some() || is_volatile => problem.severity(Severity::Info),
+        Id::Controller(_) if difference.action == Action::Removed => problem
+            .severity(Severity::Warning)
+            .kafka("starts without the registration; each controller registers again when it starts")
+            .fix(Fix::new("restart each of these controllers that still exists, before the next upgrade")),
+        _ => problem
+            .kafka("starts from the snapshot without a warning, and treats the partitions of missing topics as strays"),
     }
-    problem.kafka(
-        "never compares the two; a node that starts from this snapshot has this state, one that replays the log the \
-         other",
-    )
-}
-
-/// The first partition, config, ACL, quota or user that the log has and a snapshot has lost.
-pub fn lost_object(replayed: &State, loaded: &State) -> Option<String> {
-    let counts = |state: &State| {
-        let image = state.image();
-        [
-            image.topics().partition_count(),
-            image.configs().len(),
-            image.acls().len(),
-            image.quotas().len(),
-            image.scram().len(),
-        ]
-    };
-    if counts(replayed) == counts(loaded) {
-        return None;
-    }
-    let writer = Writer::of(replayed);
-    let mut find = |difference: Difference| {
-        let id = &difference.id;
-        let matters = matches!(id, Id::Partition(..) | Id::Config(..) | Id::Acl(_) | Id::Quota(..) | Id::Scram(..));
-        match matters && difference.action == Action::Removed && writer.cause(&difference).is_none() {
-            true => Err(id.words(id.topic_name(replayed.image()))),
-            false => Ok(()),
-        }
-    };
-    diff(replayed, loaded, &Selection::of_snapshot(), &mut find).err()
 }

@@ -1,6 +1,6 @@
 //! `sample-snapshots/demo` is what its script writes, and kraftlens finds the story in it and nothing else.
 
-use crate::cli::{json_of, kraftlens};
+use crate::cli::{codes, items, json_of, kraftlens};
 use crate::demo;
 use crate::support::{samples, walk};
 use serde_json::Value;
@@ -27,14 +27,7 @@ fn the_sample_is_what_the_script_writes() {
 
 /// The codes of all errors and warnings in a JSON answer.
 fn alarms(answer: &Value) -> BTreeSet<&str> {
-    match answer {
-        Value::Object(_) if matches!(answer["severity"].as_str(), Some("error" | "warning")) => {
-            answer["code"].as_str().into_iter().collect()
-        }
-        Value::Object(fields) => fields.values().flat_map(alarms).collect(),
-        Value::Array(items) => items.iter().flat_map(alarms).collect(),
-        _ => BTreeSet::new(),
-    }
+    items(&answer["clusters"]).iter().flat_map(codes).collect()
 }
 
 #[test]

@@ -1,32 +1,21 @@
 //! The right answers of tests/cases: what is to be said of each directory, and that nothing is said of near misses.
 
-use crate::cli::{arg, kraftlens};
-use crate::support::{project, samples, walk};
+use crate::assessed::{alarms, assess_changed, assess_log, assess_only, assess_path, case, codes, describe, edits};
+use crate::assessed::{evidence, find};
+use crate::support::samples;
 use kraftlens::activity::Stop;
-use kraftlens::audit::{Audit, Effort, Parameters};
-use kraftlens::diagnosis::{Diagnosis, Situation};
+use kraftlens::diagnosis::{DiagnoseOptions, Situation};
 use kraftlens::ids::Offset;
-use kraftlens::log::{Log, Options};
-use kraftlens::problem::Fix;
+use kraftlens::log::{Log, Options, ServerProperties};
+use kraftlens::plan::{Action, Assessment, Condition, FileEdit};
 use kraftlens::problem::Severity::{self, Error, Warning};
-use std::path::Path;
+use kraftlens::problem::{ConsequenceKind, Fix};
+use std::fs;
+use std::path::PathBuf;
 use std::sync::Arc;
 
-/// A first look, as `info` and the browser take one.
-fn look(case: &str) -> (Audit, Diagnosis) {
-    look_with(case, Effort::First)
-}
-
-fn look_with(case: &str, effort: Effort) -> (Audit, Diagnosis) {
-    look_at(&project().join("tests/cases").join(case), effort)
-}
-
-fn look_at(path: &Path, effort: Effort) -> (Audit, Diagnosis) {
-    let log = Log::open(path, &Options::default()).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-    let audit = kraftlens::diagnosis::look(&Arc::new(log), &Parameters::default(), effort, &());
-    let audit = audit.expect("nothing stops it");
-    let diagnosis = Diagnosis::of(&audit);
-    (audit, diagnosis)
+fn assess(name: &str) -> Assessment {
+    assess_path(&case(name))
 }
 
 /// Errors and warnings that an expert would name, the first of them first.
@@ -110,7 +99,7 @@ const RIGHT: &[(&str, &[(Severity, &str)])] = &[
     ("BR-07-state-of-an-old-cluster/node", &[]),
     ("BR-08-log-starts-above-zero/a", &[(Error, "state-before-unknown")]),
     ("BR-19-level-raised-then-downgraded/a-as-reported", &[]),
-    ("BR-19-level-raised-then-downgraded/b-newer-record", &[(Error, "elr-without-feature")]),
+    ("BR-19-level-raised-then-downgraded/b-newer-record", &[(Error, "version-ahead-of-level")]),
     ("BR-14-snapshot-inside-a-batch", &[(Error, "snapshot-inside-batch")]),
     ("BR-43-effective-broker-config", &[]),
     ("BR-25-controllers-that-block-an-upgrade", &[(Warning, "gone-controller")]),
@@ -147,12 +136,9 @@ const RIGHT: &[(&str, &[(Severity, &str)])] = &[
 fn what_an_expert_would_name_and_nothing_else() {
     let mut wrong = String::new();
     for (case, right) in RIGHT {
-        let (_, diagnosis) = look(case);
-        let found: Vec<_> =
-            diagnosis.problems.iter().map(|cause| (cause.problem.severity, cause.problem.code.as_str())).collect();
-        if found != *right {
-            let words: Vec<_> = diagnosis.problems.iter().map(|cause| &cause.problem.summary).collect();
-            wrong += &format!("{case}: {found:?}\n  right: {right:?}\n  {words:?}\n");
+        let answer = assess(case);
+        if alarms(&answer) != *right {
+            wrong += &format!("{case}: right is {right:?}{}\n", describe(&answer));
         }
     }
     assert!(wrong.is_empty(), "{wrong}");
@@ -161,10 +147,7 @@ fn what_an_expert_would_name_and_nothing_else() {
 /// One log directory of two, one of a release that tells no directories, and controllers in and out of the voters.
 #[test]
 fn disks_of_real_nodes_are_judged_by_what_is_here() {
-    let codes = |path: &str| {
-        let (_, diagnosis) = look_at(&samples().join(path), Effort::First);
-        diagnosis.problems.iter().map(|cause| cause.problem.code.to_string()).collect::<Vec<_>>()
-    };
+    let codes = |path: &str| codes(&assess_path(&samples().join(path)));
     for right in
         ["kafka-4.4.0-dynamic/broker-1/d1", "kafka-3.3.2-static/broker-1/d1", "kafka-4.4.0-dynamic/controller-3001"]
     {
@@ -173,75 +156,55 @@ fn disks_of_real_nodes_are_judged_by_what_is_here() {
     assert_eq!(codes("kafka-4.4.0-dynamic/controller-3003"), ["removed-controller"]);
 }
 
-/// `info`, the browser and `audit` judge the same state by the same rules.
-#[test]
-fn a_first_look_finds_what_a_full_one_does() {
-    for (case, _) in RIGHT {
-        let (first, full) = (look_with(case, Effort::First), look_with(case, Effort::Full));
-        assert_eq!(first.1, full.1, "{case}");
-        assert_eq!(first.0.shown().image().provenance(), full.0.shown().image().provenance(), "{case}");
-    }
-}
-
 /// BR-42: 0, 1 and 2 have no leader. 0 waits for broker 2; 3 led 1 last, and 5 is in the ELR of 2, whose ISR is 4.
 #[test]
 fn a_partition_without_a_leader_gets_the_step_that_helps_it() {
-    let (_, diagnosis) = look("BR-42-leaderless-partitions");
-    let problem = |code: &str| {
-        let found = diagnosis.problems.iter().find(|cause| cause.problem.code.as_str() == code);
-        &found.unwrap_or_else(|| panic!("{code}")).problem
-    };
-    let offline = problem("broker-down").consequences.iter().find(|follows| follows.kind.label() == "offline").unwrap();
+    let answer = assess("BR-42-leaderless-partitions");
+    let problem = |code: &str| find(&answer, code).unwrap();
+    let offline = problem("broker-down").consequences.iter().find(|all| all.kind == ConsequenceKind::Offline).unwrap();
     assert_eq!((offline.partitions, offline.first.as_deref()), (1, Some("orders-0")));
-    assert_eq!(diagnosis.problems[0].offline, 3);
+    assert_eq!(answer.diagnosis.offline(), 3);
     let stuck = problem("offline-partition");
     let named: Vec<_> = stuck.evidence.as_ref().unwrap().objects.iter().map(|object| &*object.object).collect();
     assert_eq!(named, ["orders-1", "orders-2"]);
-    let command = |partition: i32| format!("--election-type unclean --topic orders --partition {partition}");
-    let steps: Vec<_> =
-        stuck.fixes.iter().map(|fix| format!("{}: {}", fix.action, fix.command.as_ref().unwrap())).collect();
-    assert_eq!(steps.len(), 2, "{steps:?}");
+    assert_eq!(stuck.fixes.len(), 2, "{:?}", stuck.fixes);
     // What loses nothing comes first.
-    for (step, partition, leader) in [(&steps[0], 2, '5'), (&steps[1], 1, '3')] {
-        assert!(step.ends_with(&command(partition)) && step.contains(&format!("broker {leader}")), "{step}");
+    for (fix, (partition, leader)) in stuck.fixes.iter().zip([(2, 5), (1, 3)]) {
+        let election = format!("--election-type unclean --topic orders --partition {partition}");
+        assert!(fix.command.as_ref().unwrap().to_string().ends_with(&election), "{fix:?}");
+        assert!(fix.action.contains(&format!("broker {leader}")), "{fix:?}");
     }
 }
 
 /// BR-41: a-0 and b-0 have one of three replicas in sync, and b-0 wants two.
 #[test]
 fn what_follows_from_a_problem_is_counted_there() {
-    let (audit, diagnosis) = look("BR-41-elr-and-min-isr/after-both");
-    let cause = &diagnosis.problems[0].problem;
-    let out_of_sync = cause.consequences.iter().find(|follows| follows.kind.label() == "out of sync").unwrap();
+    let answer = assess("BR-41-elr-and-min-isr/after-both");
+    let cause = &answer.diagnosis.causes[0].problem;
+    let out_of_sync = cause.consequences.iter().find(|all| all.kind == ConsequenceKind::OutOfSync).unwrap();
     assert_eq!((cause.code.as_str(), out_of_sync.partitions), ("under-min-isr", 2));
-    let effect = audit.ruled.iter().find(|problem| problem.code.as_str() == "under-replicated-partition").unwrap();
+    let effect = find(&answer, "under-replicated-partition").unwrap();
     assert_eq!(effect.severity, Severity::Info);
     assert_eq!(effect.because.as_ref().unwrap().0, cause.place);
 }
 
-/// KF-06: Kafka loads 5 of the 16 topics, and the older snapshot is the only file with all of them.
+/// KF-06: Kafka loads the newer one, which has 5 of the 16 topics in one case and all of them in the other.
 #[test]
-fn what_a_node_lacks_that_starts_from_a_part_of_a_snapshot() {
-    let (audit, diagnosis) = look("KF-06-two-unfinished-checkpoints/older-is-better");
-    assert_eq!(audit.loads, Some((5, 16)));
-    let steps = &diagnosis.problems[0].problem.fixes;
-    assert!(steps.iter().any(|step| step.action.contains("starts from 00000000000000000500-0000000003")), "{steps:?}");
-    assert_eq!(look("KF-06-two-unfinished-checkpoints/newer-is-better").0.loads, None);
-}
-
-/// KF-06: of two snapshots without a footer the one that lost less is shown.
-#[test]
-fn the_snapshot_that_lost_less_is_shown() {
-    for case in ["older-is-better", "newer-is-better"] {
-        let (audit, diagnosis) = look(&format!("KF-06-two-unfinished-checkpoints/{case}"));
-        assert_eq!(audit.state.image().topics().iter().count(), 16, "{case}");
-        let first = &diagnosis.problems[0].problem;
-        assert_eq!((first.severity, first.code.as_str()), (Error, "no-footer"), "{case}");
-        assert!(
-            !first.fixes.iter().any(|step| step.action.contains("move 00000000000000000500")),
-            "{case}: {:?}",
-            first.fixes
-        );
+fn of_two_unfinished_snapshots_the_fuller_one_is_kept() {
+    for (case, loads_fewer) in [("older-is-better", true), ("newer-is-better", false)] {
+        let answer = assess(&format!("KF-06-two-unfinished-checkpoints/{case}"));
+        let message = format!("{case}{}", describe(&answer));
+        assert_eq!(answer.diagnosis.judged.image().topics().len(), 16, "{message}");
+        let kafka = answer.diagnosis.causes[0].problem.kafka.as_deref().unwrap();
+        assert_eq!(crate::support::has_facts(kafka, &["5", "16", "topics"]), loads_fewer, "{kafka}");
+        let moves = |offset: &str| {
+            let is_it = |path: &PathBuf| path.file_name().unwrap().to_str().unwrap().starts_with(offset);
+            edits(&answer)
+                .iter()
+                .any(|(_, edit)| matches!(edit, FileEdit::MoveAway { paths } if paths.iter().any(is_it)))
+        };
+        assert!(!moves("00000000000000000500"), "{message}");
+        assert_eq!(moves("0"), loads_fewer, "{message}");
     }
 }
 
@@ -266,49 +229,38 @@ fn configuration_files_fit_their_quorum() {
         ("NB-05-a-static-quorum-that-was-scaled-out/node-0", "three.properties", None),
         ("NB-09-scram-between-the-controllers/never-elected", "controller-1.properties", Some("server-properties")),
     ];
-    for (case, file, right) in cases {
-        let path = project().join("tests/cases").join(case);
-        let file = path.parent().unwrap().join(file);
-        let ran = kraftlens([
-            "audit",
-            arg(&path),
-            "--server-properties",
-            arg(&file),
-            "--format",
-            "json",
-            "--ignore",
-            "failed-elections",
-        ]);
-        let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap();
-        let all = answer["copies"][0]["problems"].as_array().unwrap().iter();
-        let grave: Vec<_> =
-            all.filter(|problem| problem["severity"] != "info").map(|problem| &problem["code"]).collect();
-        assert_eq!(grave, Vec::from_iter(right), "{case} {}: {}", file.display(), ran.out);
+    for (name, file, right) in cases {
+        let path = case(name);
+        let config = ServerProperties::read(&path.with_file_name(file)).unwrap();
+        let answer = assess_only(evidence(&[path], &[config]), &DiagnoseOptions::default());
+        let mut found = codes(&answer);
+        found.retain(|code| *code != "failed-elections");
+        assert_eq!(found, Vec::from_iter(right), "{name} {file}{}", describe(&answer));
     }
 }
 
 /// RF-01, RF-08, RF-19 and near misses.
 #[test]
 fn how_the_cluster_was_when_its_log_ended() {
-    let stopped = |case: &str| match look(case).1.situation {
+    let stopped = |case: &str| match assess(case).diagnosis.situation {
         Situation::Stopped { since, how: Stop::Clean, .. } => since.offset,
         other => panic!("{case}: {other:?}"),
     };
     assert_eq!(stopped("RF-01-cluster-that-was-stopped/one-node-stopped"), Offset(99));
     stopped("RF-01-cluster-that-was-stopped/three-nodes-stopped");
     stopped("RF-01-cluster-that-was-stopped/stopped-while-one-was-down");
-    let running = look("RF-01-cluster-that-was-stopped/one-broker-down").1.situation;
+    let running = assess("RF-01-cluster-that-was-stopped/one-broker-down").diagnosis.situation;
     assert!(matches!(running, Situation::Running { brokers: 1, .. }), "{running:?}");
     // Broker 1 left, and the other two went on.
-    let running = look("RF-07-only-replica-came-back/another-replica-elected").1.situation;
+    let running = assess("RF-07-only-replica-came-back/another-replica-elected").diagnosis.situation;
     assert!(matches!(running, Situation::Running { brokers: 2, .. }), "{running:?}");
     // Broker 1 registers again and again, and the other two are up.
-    let running = look("BR-30-flapping-registration").1.situation;
+    let running = assess("BR-30-flapping-registration").diagnosis.situation;
     assert!(matches!(running, Situation::Running { brokers: 2, .. }), "{running:?}");
-    let gone = look("RF-08-metadata-log-left-out/without-its-log").1.situation;
+    let gone = assess("RF-08-metadata-log-left-out/without-its-log").diagnosis.situation;
     assert_eq!(gone, Situation::LogGone);
-    assert_eq!(look("RF-08-metadata-log-left-out/just-formatted").1.situation, Situation::NeverStarted);
-    assert_eq!(look("RF-19-fresh-node-with-an-empty-segment/fresh").1.situation, Situation::AwaitingLeader);
+    assert_eq!(assess("RF-08-metadata-log-left-out/just-formatted").diagnosis.situation, Situation::NeverStarted);
+    assert_eq!(assess("RF-19-fresh-node-with-an-empty-segment/fresh").diagnosis.situation, Situation::AwaitingLeader);
 }
 
 /// Real clusters, each with what `history` tells of its last minutes: the offset at which the last broker left, and what
@@ -326,21 +278,17 @@ fn real_clusters_are_judged_by_how_they_were_before_their_stop() {
         ("kafka-4.4.0-dynamic/controller-3001", 213, &[]),
     ];
     for (sample, last, right) in cases {
-        let path = project().join("sample-snapshots").join(sample);
-        let log = Arc::new(Log::open(&path, &Options::default()).unwrap());
+        let log = Arc::new(Log::open(&samples().join(sample), &Options::default()).unwrap());
         // From the newest snapshot, and from as early as the log goes.
-        let looked = kraftlens::audit::look(&log, &Parameters::default(), Effort::Full, &()).unwrap();
-        for audit in [looked, kraftlens::audit::audit(&log, &Parameters::default())] {
-            let Diagnosis { situation, problems, .. } = Diagnosis::of(&audit);
+        let audit = kraftlens::audit::audit(&log, &Default::default());
+        let answer = assess_log(log);
+        for situation in [&Situation::of(&audit), &answer.diagnosis.situation] {
             match situation {
-                Situation::Stopped { since, how: Stop::Clean, .. } => {
-                    assert_eq!(since.offset, Offset(last), "{sample}")
-                }
+                Situation::Stopped { since, how: Stop::Clean, .. } => assert_eq!(since.offset.0, last, "{sample}"),
                 other => panic!("{sample}: {other:?}"),
             }
-            let found: Vec<_> = problems.iter().map(|c| (c.problem.severity, c.problem.code.as_str())).collect();
-            assert_eq!(found, right, "{sample}");
         }
+        assert_eq!(alarms(&answer), right, "{sample}");
     }
 }
 
@@ -348,8 +296,8 @@ fn real_clusters_are_judged_by_how_they_were_before_their_stop() {
 #[test]
 fn a_stop_is_told_before_what_was_wrong_until_then() {
     let begins_with_situation = |case: &str| {
-        let (_, diagnosis) = look(case);
-        diagnosis.headline().starts_with(&diagnosis.situation.words())
+        let answer = assess(case);
+        answer.headline().starts_with(&answer.diagnosis.situation.words())
     };
     assert!(begins_with_situation("RF-01-cluster-that-was-stopped/stopped-while-one-was-down"));
     assert!(!begins_with_situation("RF-01-cluster-that-was-stopped/one-broker-down"));
@@ -358,33 +306,13 @@ fn a_stop_is_told_before_what_was_wrong_until_then() {
 /// The partitions of a broker that is down are its consequences, and no problems of their own.
 #[test]
 fn a_cause_has_its_consequences_counted() {
-    let (audit, diagnosis) = look("RF-01-cluster-that-was-stopped/one-broker-down");
-    let counted = |diagnosis: &Diagnosis| {
-        let all = diagnosis.problems[0].problem.consequences.iter();
-        all.map(|follows| (follows.kind.label(), follows.partitions)).collect::<Vec<_>>()
-    };
-    assert_eq!(counted(&diagnosis), [("offline", 1)]);
-    assert_eq!(diagnosis.problems[0].problem.evidence.as_ref().unwrap().objects[0].place.offset, Some(Offset(42)));
-    assert!(audit.shutdown.is_none());
-    let (_, address) = look("RF-18-brokers-at-one-address/one-address");
-    assert_eq!(counted(&address)[0], ("out of sync", 3));
-}
-
-/// A copy of a node whose log has another name, or none for no log.
-fn renamed(log: Option<&str>) -> tempfile::TempDir {
-    let copy = tempfile::tempdir().unwrap();
-    let sample = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    for file in walk(&sample) {
-        let name = file.strip_prefix(&sample).unwrap();
-        let name = match (name.extension().is_some_and(|end| end == "log"), log) {
-            (true, None) => continue,
-            (true, Some(log)) => name.with_file_name(log),
-            (false, _) => name.to_owned(),
-        };
-        std::fs::create_dir_all(copy.path().join(&name).parent().unwrap()).unwrap();
-        std::fs::copy(&file, copy.path().join(name)).unwrap();
-    }
-    copy
+    let first = |case: &str| assess(case).diagnosis.causes.remove(0).problem;
+    let down = first("RF-01-cluster-that-was-stopped/one-broker-down");
+    let counted: Vec<_> = down.consequences.iter().map(|all| (all.kind, all.partitions)).collect();
+    assert_eq!(counted, [(ConsequenceKind::Offline, 1)]);
+    assert_eq!(down.evidence.unwrap().objects[0].place.offset, Some(Offset(42)));
+    let shared = &first("RF-18-brokers-at-one-address/one-address").consequences[0];
+    assert_eq!((shared.kind, shared.partitions), (ConsequenceKind::OutOfSync, 3));
 }
 
 #[test]
@@ -396,11 +324,16 @@ fn a_log_under_another_name_gets_its_name_back() {
         (Some("00000000000000000000 (1).log"), "misnamed-file", true),
         (None, "missing-end", false),
     ] {
-        let node = renamed(log);
-        let (_, diagnosis) = look_at(node.path(), Effort::First);
-        let first = &diagnosis.problems[0].problem;
-        assert_eq!((first.code.as_str(), first.severity), (code, Error), "{log:?}");
-        assert_eq!(first.fixes[0].action.contains(RIGHT), is_there, "{log:?}: {:?}", first.fixes);
+        let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/controller-3001"), |node| {
+            let segment = node.join("__cluster_metadata-0").join(RIGHT);
+            match log {
+                Some(name) => fs::rename(&segment, segment.with_file_name(name)).unwrap(),
+                None => fs::remove_file(segment).unwrap(),
+            }
+        });
+        assert_eq!(alarms(&answer)[0], (Error, code), "{log:?}{}", describe(&answer));
+        let renames = matches!(edits(&answer)[..], [(3001, FileEdit::Rename { to, .. })] if to.ends_with(RIGHT));
+        assert_eq!(renames, is_there, "{log:?}{}", describe(&answer));
     }
 }
 
@@ -410,8 +343,8 @@ fn a_snapshot_without_its_name_is_no_node_that_never_started() {
     let folder = tempfile::tempdir().unwrap();
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     let copied = folder.path().join("monday.checkpoint");
-    std::fs::copy(sample.join("00000000000000000158-0000000001.checkpoint"), &copied).unwrap();
-    let (_, diagnosis) = look_at(&copied, Effort::First);
+    fs::copy(sample.join("00000000000000000158-0000000001.checkpoint"), &copied).unwrap();
+    let diagnosis = assess_path(&copied).diagnosis;
     assert!(matches!(diagnosis.situation, Situation::PartOfIt { .. }), "{:?}", diagnosis.situation);
 }
 
@@ -424,13 +357,17 @@ fn the_only_controller_is_not_told_what_others_may_do() {
         "BR-16-broker-epoch-mismatch/b-fence-unfence",
         "RF-04-epochs-below-the-log-start/entry-lost",
     ] {
-        let (_, diagnosis) = look(case);
-        let steps = &diagnosis.problems[0].problem.fixes;
-        assert!(!steps.is_empty(), "{case}");
-        assert!(steps.iter().all(|step| step.when.is_none()), "{case}: {steps:?}");
-        assert!(!steps.iter().any(|step| step.action.contains("controllers")), "{case}: {steps:?}");
+        let answer = assess(case);
+        assert!(!answer.plan.steps.is_empty() && !relies_on_others(&answer), "{case}{}", describe(&answer));
     }
     // Nothing names the voters.
-    let (_, diagnosis) = look("BR-08-log-starts-above-zero/b");
-    assert!(diagnosis.problems[0].problem.fixes.iter().any(|step| step.when == Some(Fix::LED)));
+    assert!(relies_on_others(&assess("BR-08-log-starts-above-zero/b")));
+}
+
+fn relies_on_others(answer: &Assessment) -> bool {
+    answer.plan.steps.iter().any(|step| match &step.action {
+        Action::Inspect { .. } => true,
+        Action::Fix { fix, .. } => matches!(fix.when, Some(Fix::LED | Fix::LEADERLESS)),
+        _ => step.only_if.as_ref().is_some_and(|condition| *condition != Condition::LossAccepted),
+    })
 }

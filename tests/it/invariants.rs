@@ -1,80 +1,55 @@
 //! What must hold for the diagnosis of any directory, and for real clusters at every moment of their restarts.
 
-use crate::cli::{arg, json_of, kraftlens};
+use crate::assessed::{assess_all, assess_changed, assess_log, assess_only, assess_path, case, codes, describe};
+use crate::assessed::{edits, evidence, find, starts};
+use crate::cli::{arg, kraftlens};
 use crate::started::copy_folder;
-use crate::support::{project, samples, walk};
-use kraftlens::audit::{Effort, Parameters};
-use kraftlens::diagnosis::{Backup, Diagnosis, Situation, look};
+use crate::support::{samples, walk};
+use kraftlens::diagnosis::{Backup, DiagnoseOptions, Situation};
 use kraftlens::ids::Offset;
 use kraftlens::image::State;
 use kraftlens::log::{Base, Log, Options, ServerProperties};
-use kraftlens::problem::{Code, Fix, Severity};
+use kraftlens::plan::{Action, Assessment, Condition, FileEdit, Safety};
+use kraftlens::problem::{Code, Severity};
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 const METADATA: &str = "__cluster_metadata-0";
+const THREE_VOTERS: &str = "RF-11-last-election-on-one-node/stopped-in-turn";
+const EMPTY_AND_LAGGING: &str = "NB-12-an-empty-disk-beside-a-lagging-one";
 
-fn case(name: &str) -> PathBuf {
-    project().join("tests/cases").join(name)
+/// Inverts a byte of a node's first segment.
+fn damage(node: &Path, position: usize) {
+    let file = node.join(METADATA).join("00000000000000000000.log");
+    let mut bytes = fs::read(&file).unwrap();
+    bytes[position] ^= 0xff;
+    fs::write(file, bytes).unwrap();
+}
+
+fn with_config(path: &Path, file: &Path) -> Assessment {
+    let config = ServerProperties::read(file).unwrap();
+    assess_only(evidence(&[path.to_owned()], &[config]), &DiagnoseOptions::default())
+}
+
+/// The codes of the problems of all clusters in a directory.
+fn all_codes(path: &Path) -> Vec<&'static str> {
+    assess_all(evidence(&[path.to_owned()], &[]), &DiagnoseOptions::default()).iter().flat_map(codes).collect()
+}
+
+/// Whether the plan starts a node, whatever the operator knows or accepts.
+fn starts_unconditionally(answer: &Assessment) -> bool {
+    answer.plan.steps.iter().any(|step| matches!(step.action, Action::Start { .. }) && step.only_if.is_none())
 }
 
 fn open(path: &Path) -> Arc<Log> {
     Arc::new(Log::open(path, &Options::default()).unwrap())
 }
 
-fn diagnose(log: &Arc<Log>, parameters: &Parameters) -> Diagnosis {
-    Diagnosis::of(&look(log, parameters, Effort::First, &()).unwrap())
-}
-
-fn codes(diagnosis: &Diagnosis) -> Vec<&'static str> {
-    diagnosis.problems.iter().map(|cause| cause.problem.code.as_str()).collect()
-}
-
-/// The diagnosis of a changed copy of a directory.
-fn changed(from: &Path, change: impl Fn(&Path)) -> Diagnosis {
-    let folder = tempfile::tempdir().unwrap();
-    let node = folder.path().join("node");
-    copy_folder(from, &node);
-    change(&node);
-    diagnose(&open(&node), &Parameters::default())
-}
-
-#[test]
-fn the_diagnosis_agrees_with_kafka_and_with_verify() {
-    let mut wrong = Vec::new();
-    for start in crate::starts::VERIFIED.iter() {
-        let diagnosis = &start.diagnosis;
-        let is_healthy = diagnosis.problems.is_empty() && diagnosis.caveat.is_none();
-        let is_up = start.kafka["start"] == "up";
-        if is_healthy && !is_up {
-            wrong.push(format!("{}: healthy, but Kafka {}", start.name, start.kafka["start"]));
-        }
-        let files = &start.problems;
-        if let Some(problem) = files.iter().find(|problem| is_healthy && problem.severity > Severity::Info) {
-            wrong.push(format!("{}: healthy, but verify finds {}", start.name, problem.code));
-        }
-        for problem in diagnosis.problems.iter().map(|cause| &cause.problem) {
-            // Kafka was given an identity where a directory has none.
-            let refuses = problem.kafka.as_deref() == Some("refuses to start") && problem.code != Code::NoIdentity;
-            let empties = |step: &Fix| step.action.contains("it copies the log") && step.when != Some(Fix::LED);
-            if problem.fixes.is_empty() || refuses && is_up || problem.fixes.iter().any(empties) {
-                wrong.push(format!("{}: {problem:?}", start.name));
-            }
-        }
-    }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-}
-
 #[test]
 fn commands_that_check_a_part_point_to_the_rest() {
     for (command, broken, sound) in [
         ("verify", "KF-04-level-too-old-for-the-software/level-6", "RF-10-checkpoint-ahead-of-its-log/one-of-three"),
-        (
-            "disks",
-            "KF-03-one-unknown-record-among-good-ones/unknown-type",
-            "NB-03-one-voter-left-of-three/controller-4",
-        ),
         ("compare", "NB-13-sound-disks-after-a-cold-start", "restarts/kafka-4.4.0"),
     ] {
         assert!(kraftlens([command, arg(&case(broken))]).out.contains("kraftlens audit"), "{command}");
@@ -85,25 +60,27 @@ fn commands_that_check_a_part_point_to_the_rest() {
 
 #[test]
 fn no_step_needs_a_leader_where_there_is_none() {
-    let needs_leader = |diagnosis: &Diagnosis| {
-        let mut steps = diagnosis.problems.iter().flat_map(|cause| &cause.problem.fixes);
-        steps.any(|step| step.when.is_none() && step.command.as_ref().is_some_and(|command| command.needs_leader))
+    let needs_leader = |answer: &Assessment| {
+        answer.plan.steps.iter().any(|step| match &step.action {
+            Action::Fix { fix, .. } if step.only_if.is_none() && fix.when.is_none() => {
+                fix.command.as_ref().is_some_and(|command| command.needs_leader)
+            }
+            _ => false,
+        })
     };
     let state = r#"{"clusterId":"","leaderId":-1,"leaderEpoch":900,"votedId":-1,"appliedOffset":0,"currentVoters":[],"data_version":0}"#;
-    for name in ["BR-42-leaderless-partitions", "KF-07-values-that-brokers-ignore"] {
-        assert!(needs_leader(&changed(&case(name), |_| {})), "{name}");
-        let diagnosis =
-            changed(&case(name), |node| fs::write(node.join(METADATA).join("quorum-state"), state).unwrap());
-        assert!(matches!(diagnosis.situation, Situation::NoLeader { .. }) && !needs_leader(&diagnosis), "{name}");
-        assert_eq!(codes(&diagnosis)[0], "failed-elections");
+    for name in ["BR-42-leaderless-partitions", "BR-54-migration-left-a-broker", "KF-07-values-that-brokers-ignore"] {
+        assert!(needs_leader(&assess_path(&case(name))), "{name}");
+        let answer =
+            assess_changed(&case(name), |node| fs::write(node.join(METADATA).join("quorum-state"), state).unwrap());
+        assert!(matches!(answer.diagnosis.situation, Situation::NoLeader { .. }) && !needs_leader(&answer), "{name}");
+        assert_eq!(codes(&answer)[0], "failed-elections");
     }
 }
 
 /// Three combined nodes were stopped together, killed, suspended and stopped in turn. A copy can be taken at any time.
 #[test]
 fn restarts_of_a_healthy_cluster_raise_no_alarm() {
-    let mut parameters = Parameters::default();
-    parameters.given.earlier = true;
     for node in ["restarts/kafka-4.4.0/k3", "restarts/kafka-3.7.2/k3", "restarts/kafka-3.5.2/k3"] {
         let log = open(&case(node)).again(None, Base::Earliest).unwrap();
         // An idle batch has 72 bytes.
@@ -112,7 +89,7 @@ fn restarts_of_a_healthy_cluster_raise_no_alarm() {
         }) {
             let at = batch.header().last_offset();
             let then = Arc::new(log.again(Some(at), Base::Newest).unwrap());
-            assert_eq!(codes(&diagnose(&then, &parameters)), [""; 0], "{node} at {at}");
+            assert_eq!(codes(&assess_log(then)), [""; 0], "{node} at {at}");
         }
     }
 }
@@ -121,12 +98,12 @@ fn restarts_of_a_healthy_cluster_raise_no_alarm() {
 fn a_partial_copy_has_one_problem() {
     let node = case("restarts/kafka-4.4.0/k1");
     let log = |node: &Path| node.join(METADATA).join("00000000000000000000.log");
-    for diagnosis in [
-        changed(&node, |node| fs::remove_file(log(node)).unwrap()),
-        changed(&node, |node| fs::write(log(node), "").unwrap()),
-        changed(&node, |node| fs::remove_dir_all(node.join(METADATA)).unwrap()),
+    for answer in [
+        assess_changed(&node, |node| fs::remove_file(log(node)).unwrap()),
+        assess_changed(&node, |node| fs::write(log(node), "").unwrap()),
+        assess_changed(&node, |node| fs::remove_dir_all(node.join(METADATA)).unwrap()),
     ] {
-        assert_eq!((codes(&diagnosis), &diagnosis.situation), (vec!["missing-end"], &Situation::LogGone));
+        assert_eq!((codes(&answer), &answer.diagnosis.situation), (vec!["missing-end"], &Situation::LogGone));
     }
 }
 
@@ -134,20 +111,23 @@ fn a_partial_copy_has_one_problem() {
 #[test]
 fn advice_for_the_metadata_is_not_applied_to_partitions() {
     let append = |text: &'static str| {
-        changed(&case("restarts/kafka-4.4.0/k1"), |node| {
+        assess_changed(&case("restarts/kafka-4.4.0/k1"), |node| {
             for file in walk(node).iter().filter(|file| file.ends_with("partition.metadata")) {
                 fs::write(file, fs::read_to_string(file).unwrap() + text).unwrap();
             }
         })
     };
-    assert_eq!(codes(&append("garbage")), ["bad-side-file"; 2]);
+    let answer = append("garbage");
+    assert_eq!(codes(&answer), ["bad-side-file"; 2], "{}", describe(&answer));
+    let [(_, FileEdit::MoveAway { paths })] = edits(&answer)[..] else { panic!("{}", describe(&answer)) };
+    assert!(paths.iter().all(|path| path.parent().unwrap().ends_with(METADATA)), "{paths:?}");
     assert_eq!(codes(&append("\r")), [""; 0]);
 }
 
 #[test]
 fn only_brokers_mind_other_directories() {
     let with_notes =
-        |node: &str| codes(&changed(&samples().join(node), |node| fs::create_dir(node.join("notes")).unwrap()));
+        |node: &str| codes(&assess_changed(&samples().join(node), |node| fs::create_dir(node.join("notes")).unwrap()));
     assert_eq!(with_notes("kafka-4.4.0-dynamic/broker-1/d1"), ["unexpected-directory"]);
     assert_eq!(with_notes("kafka-4.4.0-dynamic/controller-3001"), [""; 0]);
 }
@@ -156,7 +136,7 @@ fn only_brokers_mind_other_directories() {
 fn roles_and_directories_of_a_configuration_are_checked() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("server.properties");
-    let log = open(&samples().join("kafka-4.4.0-dynamic/broker-1"));
+    let node = samples().join("kafka-4.4.0-dynamic/broker-1");
     let right = "node.id=1\nprocess.roles=broker\nlog.dirs=/a/d1,/a/d2\ncontroller.quorum.bootstrap.servers=lb:9093\n";
     for (line, is_wrong) in [
         ("", false),
@@ -171,9 +151,8 @@ fn roles_and_directories_of_a_configuration_are_checked() {
         ("listeners=A://:1\ncontroller.listener.names=C", false),
     ] {
         fs::write(&file, format!("{right}{line}")).unwrap();
-        let parameters = Parameters { properties: ServerProperties::read(&file).ok(), ..Parameters::default() };
         assert_eq!(
-            codes(&diagnose(&log, &parameters)),
+            codes(&with_config(&node, &file)),
             Vec::from_iter(is_wrong.then_some("server-properties")),
             "{line}"
         );
@@ -202,17 +181,31 @@ fn preflight_and_audit_agree_on_a_migration() {
 
 #[test]
 fn a_snapshot_must_not_lose_an_acl() {
-    use crate::made::{DENY, cluster, no_acl, state};
-    let without = state(&[cluster(), vec![no_acl(DENY)]].concat());
-    assert!(kraftlens::verify::lost_object(&state(&cluster()), &without).is_some());
-    assert_eq!(kraftlens::verify::lost_object(&without, &without), None);
+    use crate::made::{DENY, cluster, no_acl, write};
+    use kraftlens::ids::{Epoch, Timestamp};
+    use kraftlens::log::writer::{CheckpointWriter, checkpoint_name};
+    // The log has all of the cluster, and its snapshot has these records more.
+    let differs = |more: &[kraftlens::record::RecordBuilder]| {
+        let folder = tempfile::tempdir().unwrap();
+        write(folder.path(), &cluster());
+        let log = open(folder.path());
+        let (end, time) = (log.end().unwrap(), Timestamp(0));
+        let mut writer = CheckpointWriter::new(Epoch(1), time, time, &[]);
+        for record in cluster().iter().chain(more).filter(|record| record.key().unwrap().is_none()) {
+            writer.push(&record.to_bytes().unwrap());
+        }
+        fs::write(folder.path().join(checkpoint_name(end, Epoch(1))), writer.finish()).unwrap();
+        let found = kraftlens::verify::check_snapshot(&State::read(log), &State::read(open(folder.path())));
+        found.kept().iter().any(|problem| problem.summary.contains("ACL") && problem.severity == Severity::Error)
+    };
+    assert!(differs(&[no_acl(DENY)]) && !differs(&[]));
 }
 
 /// Before 3.7 only the broker's own files show that a replica was on this disk.
 #[test]
 fn a_replica_is_missed_where_the_broker_last_had_it() {
     let without = |listed: &'static str| {
-        changed(&samples().join("kafka-3.3.2-static/broker-1"), |node| {
+        assess_changed(&samples().join("kafka-3.3.2-static/broker-1"), |node| {
             let replica =
                 ["d1", "d2"].map(|disk| node.join(disk).join("orders-0")).into_iter().find(|dir| dir.is_dir()).unwrap();
             fs::remove_dir_all(&replica).unwrap();
@@ -223,7 +216,7 @@ fn a_replica_is_missed_where_the_broker_last_had_it() {
     };
     assert_eq!(codes(&without("0\n1\norders 0 5\n")), ["missing-replica"]);
     let unknown = without("0\n0\n");
-    assert!(unknown.problems.is_empty() && unknown.caveat.is_some());
+    assert!(codes(&unknown).is_empty() && unknown.diagnosis.has(Code::AbsentDirectory), "{}", describe(&unknown));
 }
 
 /// NB-08: SCRAM users come with level 11.
@@ -241,7 +234,7 @@ fn a_shutdown_is_not_seen_before_it_happens() {
     let log = open(&samples().join("kafka-4.4.0-dynamic/controller-3001"));
     let is_stopped = |at| {
         let then = Arc::new(log.again(Some(Offset(at)), Base::Newest).unwrap());
-        matches!(diagnose(&then, &Parameters::default()).situation, Situation::Stopped { .. })
+        matches!(assess_log(then).diagnosis.situation, Situation::Stopped { .. })
     };
     assert!(!is_stopped(200) && is_stopped(213));
 }
@@ -249,8 +242,9 @@ fn a_shutdown_is_not_seen_before_it_happens() {
 #[test]
 fn a_controller_without_meta_properties_is_not_called_ready() {
     let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    assert!(changed(&node, |node| fs::remove_file(node.join("meta.properties")).unwrap()).caveat.is_some());
-    assert_eq!(changed(&node, |_| {}).caveat, None);
+    let is_missed = |answer: Assessment| answer.diagnosis.not_seen.contains(&"meta.properties".to_owned());
+    assert!(is_missed(assess_changed(&node, |node| fs::remove_file(node.join("meta.properties")).unwrap())));
+    assert!(!is_missed(assess_path(&node)));
 }
 
 /// BR-42: orders-3 had an unclean election, and only broker 5 can be elected for orders-2.
@@ -258,37 +252,24 @@ fn a_controller_without_meta_properties_is_not_called_ready() {
 fn one_piece_of_advice_does_not_undo_another() {
     use kraftlens::{analysis::EffectiveConfigs, impact::Without};
     let log = open(&case("BR-42-leaderless-partitions"));
-    assert!(diagnose(&log, &Parameters::default()).problems[0].problem.fixes[0].action.contains("orders-3"));
+    let fix = &assess_log(Arc::clone(&log)).diagnosis.causes[0].problem.fixes[0];
+    assert!(fix.action.contains("orders-3"), "{fix:?}");
     let state = State::read(log);
     let without = Without::each_broker(EffectiveConfigs::of(state.image(), None));
     assert!(without[&5].is_harmful() && !without[&6].is_harmful());
 }
 
-/// The steps that `compare` gives for a changed copy of a cluster; none if it finds nothing.
-fn compared(from: &Path, change: impl Fn(&Path)) -> Option<String> {
-    let folder = tempfile::tempdir().unwrap();
-    copy_folder(from, folder.path());
-    change(folder.path());
-    let answer: serde_json::Value =
-        serde_json::from_str(&kraftlens(["compare", arg(folder.path()), "-o", "json"]).out).unwrap();
-    let cluster = &answer["clusters"][0];
-    (!cluster["severity"].is_null()).then(|| cluster["steps"].to_string())
-}
-
 /// NB-12 with a bad byte on the only node that has offsets 640 to 899. Started as it is, Kafka lost two topics.
 #[test]
 fn records_behind_damage_prevent_a_start() {
-    let restarts = |node: &'static str| {
-        compared(&case("NB-12-an-empty-disk-beside-a-lagging-one"), |all| {
-            let file = all.join(node).join(METADATA).join("00000000000000000000.log");
-            let mut bytes = fs::read(&file).unwrap();
-            bytes[2000] ^= 0xff;
-            fs::write(file, bytes).unwrap();
-        })
-        .unwrap()
-        .contains("start")
-    };
-    assert!(!restarts("controller-1") && restarts("controller-2"));
+    let damaged = |node: &str| assess_changed(&case(EMPTY_AND_LAGGING), |all| damage(&all.join(node), 2000));
+    let (only, lagging) = (damaged("controller-1"), damaged("controller-2"));
+    assert!(only.plan.safety == Safety::DoNotStart && !starts_unconditionally(&only), "{}", describe(&only));
+    assert!(lagging.plan.safety == Safety::Safe && starts_unconditionally(&lagging), "{}", describe(&lagging));
+    // By itself, this node must not rely on a leader that lacks its records.
+    let alone = assess_changed(&case(EMPTY_AND_LAGGING).join("controller-1"), |node| damage(node, 2000));
+    let condition = alone.plan.steps.last().and_then(|step| step.only_if.clone());
+    assert_eq!(condition, Some(Condition::LeaderHas { offset: Offset(899) }), "{}", describe(&alone));
 }
 
 /// The voters are 3001 and 3002. The log of 3003 ends 46 offsets before that of the broker.
@@ -296,29 +277,39 @@ fn records_behind_damage_prevent_a_start() {
 fn restored_wiped_and_reformatted_voters_are_not_started() {
     let sample = samples().join("kafka-4.4.0-dynamic");
     let log = |all: &Path, id: i32| all.join(format!("controller-{id}")).join(METADATA);
-    let restored = |ids: &'static [i32]| {
-        compared(&sample, |all| {
+    let restored = |ids: &[i32]| {
+        assess_changed(&sample, |all| {
             for id in ids {
                 fs::remove_dir_all(log(all, *id)).unwrap();
                 copy_folder(&log(all, 3003), &log(all, *id));
             }
         })
     };
-    assert!(restored(&[3001, 3002]).unwrap().contains("broker-1"));
-    assert_eq!(restored(&[3002]), None);
-    assert!(compared(&sample, |all| fs::remove_dir_all(log(all, 3002)).unwrap()).unwrap().contains("controller-3002"));
+    let gets_log = |answer: &Assessment, id: i32, source: &str| {
+        let is_from = |path: &Path| path.iter().any(|name| name == source);
+        edits(answer)
+            .iter()
+            .any(|edit| matches!(edit, (own, FileEdit::CopyLog { from, .. }) if *own == id && is_from(from)))
+    };
+    let both = restored(&[3001, 3002]);
+    assert!(gets_log(&both, 3001, "broker-1") && gets_log(&both, 3002, "broker-1"), "{}", describe(&both));
+    assert_eq!(codes(&restored(&[3002])), [""; 0]);
+    let wiped = assess_changed(&sample, |all| fs::remove_dir_all(log(all, 3002)).unwrap());
+    assert!(gets_log(&wiped, 3002, "controller-3001"), "{}", describe(&wiped));
     // BR-01 has a disk that was formatted with node 1 as the only voter.
-    let standalone = compared(&case("RF-11-last-election-on-one-node/stopped-in-turn"), |all| {
+    let standalone = assess_changed(&case(THREE_VOTERS), |all| {
         fs::remove_dir_all(all.join("n1").join(METADATA)).unwrap();
         copy_folder(&case("BR-01-healthy-control-records/formatted"), &all.join("n1"));
     });
-    assert!(standalone.unwrap().contains("--no-initial-controllers"));
+    assert_eq!(codes(&standalone), ["standalone-voter"], "{}", describe(&standalone));
+    assert_eq!(starts(&standalone), [vec![2, 3], vec![1]]);
+    assert!(matches!(edits(&standalone)[..], [.., (1, FileEdit::MoveAway { .. })]), "{}", describe(&standalone));
 }
 
 #[test]
 fn a_zeroed_offset_file_stops_a_broker() {
     let with = |text: &'static str| {
-        codes(&changed(&case("restarts/kafka-4.4.0/k1"), |node| {
+        codes(&assess_changed(&case("restarts/kafka-4.4.0/k1"), |node| {
             fs::write(node.join("replication-offset-checkpoint"), text).unwrap()
         }))
     };
@@ -330,33 +321,24 @@ fn a_zeroed_offset_file_stops_a_broker() {
 #[test]
 fn the_level_is_checked_against_the_release() {
     let with = |release: &str| {
-        let mut parameters = Parameters::default();
-        parameters.given.release = release.parse().ok();
-        codes(&diagnose(&open(&case("BR-19-level-raised-then-downgraded/a-as-reported")), &parameters))
+        let mut options = DiagnoseOptions::default();
+        options.rules.given.release = release.parse().ok();
+        codes(&assess_only(evidence(&[case("BR-19-level-raised-then-downgraded/a-as-reported")], &[]), &options))
     };
     assert_eq!(with("3.7"), ["unsupported-feature"]);
     assert_eq!(with("3.8"), [""; 0]);
 }
 
-const THREE_VOTERS: &str = "RF-11-last-election-on-one-node/stopped-in-turn";
-
-/// The exit status of `audit` for a changed copy of a cluster, and the code of each problem that it prints.
-fn audited(name: &str, change: impl Fn(&Path)) -> (bool, Vec<String>) {
-    let folder = tempfile::tempdir().unwrap();
-    copy_folder(&case(name), folder.path());
-    change(folder.path());
-    let ran = kraftlens(["audit", arg(folder.path())]);
-    let heads = ran.out.lines().filter(|line| line.starts_with("ERROR") || line.starts_with("WARN"));
-    (ran.status == 1, heads.map(|line| line.rsplit(' ').next().unwrap().to_owned()).collect())
-}
-
 #[test]
 fn a_missing_meta_properties_counts_unless_only_metadata_directories_were_copied() {
     let remove = |node: &Path| fs::remove_file(node.join("meta.properties")).unwrap();
-    let without = |nodes: &[&str]| audited(THREE_VOTERS, |all| nodes.iter().for_each(|node| remove(&all.join(node)))).0;
-    assert!(without(&["n3"]) && !without(&["n1", "n2", "n3"]));
+    let without = |nodes: &[&str]| {
+        codes(&assess_changed(&case(THREE_VOTERS), |all| nodes.iter().for_each(|node| remove(&all.join(node)))))
+    };
+    assert_eq!(without(&["n3"]), ["no-identity"]);
+    assert_eq!(without(&["n1", "n2", "n3"]), [""; 0]);
     // This one has a bootstrap.checkpoint.
-    assert_eq!(codes(&changed(&samples().join("kafka-3.3.2-static/controller-3001"), remove)), ["no-identity"]);
+    assert_eq!(codes(&assess_changed(&samples().join("kafka-3.3.2-static/controller-3001"), remove)), ["no-identity"]);
 
     let folder = tempfile::tempdir().unwrap();
     let (node, file) = (folder.path().join("node"), folder.path().join("server.properties"));
@@ -371,78 +353,44 @@ fn a_missing_meta_properties_counts_unless_only_metadata_directories_were_copied
 #[test]
 fn a_disk_formatted_with_the_wrong_cluster_id_is_a_problem_of_the_cluster_that_expects_it() {
     let formatted = |node: i32| {
-        audited(THREE_VOTERS, |all| {
-            fs::remove_dir_all(all.join("n3").join(METADATA)).unwrap();
-            let identity = format!("version=1\nnode.id={node}\ncluster.id=kWFjDzksQ8Ww1lUMWb1n0A\n");
-            fs::write(all.join("n3/meta.properties"), identity).unwrap();
-        })
-        .0
+        let all = tempfile::tempdir().unwrap();
+        copy_folder(&case(THREE_VOTERS), all.path());
+        fs::remove_dir_all(all.path().join("n3").join(METADATA)).unwrap();
+        let identity = format!("version=1\nnode.id={node}\ncluster.id=kWFjDzksQ8Ww1lUMWb1n0A\n");
+        fs::write(all.path().join("n3/meta.properties"), identity).unwrap();
+        all_codes(all.path())
     };
     // Voter 1 is here with its own disk, and 7 is not a voter.
-    assert_eq!([3, 1, 7].map(formatted), [true, false, false]);
+    assert_eq!([3, 1, 7].map(formatted), [vec!["cluster-id-mismatch"], vec![], vec![]]);
     // The cluster.id of disk-c, and the duplicate directory.id of node 1003.
-    assert_eq!(audited("BR-38-identity-mismatch", |_| {}).1, ["compare", "identity-mismatch"]);
+    assert_eq!(all_codes(&case("BR-38-identity-mismatch")), ["identity-mismatch"; 2]);
 }
 
 #[test]
 fn a_cause_that_several_copies_share_is_reported_once() {
     let emptied = |second: &str| {
-        let (_, codes) = audited(THREE_VOTERS, |all| {
+        codes(&assess_changed(&case(THREE_VOTERS), |all| {
             fs::write(all.join("n1").join(METADATA).join("quorum-state"), "").unwrap();
             fs::write(all.join("n2").join(METADATA).join(second), "").unwrap();
-        });
-        codes.iter().filter(|code| *code == "bad-side-file").count()
+        }))
     };
-    assert_eq!(["quorum-state", "partition.metadata"].map(emptied), [1, 2]);
-    // Alone, this node would be told to start the others first, which loses two topics here.
-    let (_, codes) = audited("NB-12-an-empty-disk-beside-a-lagging-one", |all| {
-        let file = all.join("controller-1").join(METADATA).join("00000000000000000000.log");
-        let mut bytes = fs::read(&file).unwrap();
-        bytes[2000] ^= 0xff;
-        fs::write(file, bytes).unwrap();
-        let steps = |path: &Path| {
-            let json: serde_json::Value =
-                serde_json::from_str(&kraftlens(["audit", arg(path), "-o", "json"]).out).unwrap();
-            json["copies"][0]["problems"][0]["fixes"].as_array().unwrap().len()
-        };
-        assert!(steps(all) == 1 && steps(&all.join("controller-1")) > 1);
-    });
-    assert_eq!(codes, ["compare"]);
+    assert_eq!(emptied("quorum-state"), ["bad-side-file"]);
+    assert_eq!(emptied("partition.metadata"), ["bad-side-file"; 2]);
 }
 
 /// Broker 3 was down before the shutdown. Snapshot 7785 was taken during it, and 9012 when broker 1 had left too.
 #[test]
 fn a_broker_that_was_already_down_is_found_in_a_snapshot_of_the_shutdown() {
     let without = |files: &[&str]| {
-        changed(&samples().join("kafka-4.3.1-dynamic/controller-3001"), |node| {
+        assess_changed(&samples().join("kafka-4.3.1-dynamic/controller-3001"), |node| {
             files.iter().for_each(|file| fs::remove_file(node.join(METADATA).join(file)).unwrap());
         })
     };
     let files = ["00000000000000004635.log", "00000000000000007785-0000000002.checkpoint"];
     let found = without(&files[..1]);
-    assert_eq!((codes(&found), found.problems[0].offline), (vec!["broker-down"], 1));
+    assert_eq!((codes(&found), found.diagnosis.offline()), (vec!["broker-down"], 1));
     let unknown = without(&files);
-    assert!(unknown.is_unknown && unknown.problems.is_empty());
-}
-
-#[test]
-fn commands_stand_apart_from_their_sentences() {
-    let mut commands = 0;
-    for name in [
-        "BR-25-controllers-that-block-an-upgrade",
-        "BR-27-brokers-that-are-gone",
-        "BR-54-migration-left-a-broker",
-        "NB-04-two-of-three-run-and-none-leads/node-0",
-        "NB-10-a-topic-named-like-the-metadata/node-1",
-    ] {
-        let diagnosis = diagnose(&open(&case(name)), &Parameters::default());
-        let steps = diagnosis.problems.iter().flat_map(|cause| &cause.problem.fixes);
-        for step in steps {
-            assert!(!step.action.contains("--bootstrap-"), "{name}: {}", step.action);
-            commands += usize::from(step.command.is_some());
-        }
-    }
-    assert!(commands >= 5);
+    assert!(unknown.diagnosis.caveat().is_some() && codes(&unknown).is_empty());
 }
 
 /// KF-09: broker 21 has the disk of another broker. RF-01: a broker is down, which does not stop this node.
@@ -456,102 +404,75 @@ fn verify_fails_for_intact_files_on_which_the_node_does_not_start() {
 /// BR-16: three logs without a cluster.id, each with an error.
 #[test]
 fn copies_that_cannot_be_compared_are_audited_one_by_one() {
-    let (_, codes) = audited("BR-16-broker-epoch-mismatch", |_| {});
+    let codes = all_codes(&case("BR-16-broker-epoch-mismatch"));
     assert_eq!(codes, ["broker-epoch-mismatch", "broker-epoch-mismatch", "unknown-broker"]);
 }
 
 #[test]
-fn info_diagnoses_a_large_cluster_too() {
+fn a_large_cluster_is_diagnosed_too() {
     let folder = tempfile::tempdir().unwrap();
     let padding = crate::made::config(2, "t", "padding", Some(&"x".repeat(32_000)));
     let mut records = crate::made::cluster();
-    records.extend(vec![padding; (kraftlens::audit::Effort::MOST / 32_000) as usize + 1]);
+    // More than the size up to which every record is decoded.
+    records.extend(vec![padding; (32 << 20) / 32_000 + 1]);
     records.push(crate::made::partition(crate::made::T, 7, &[1, 1]));
     crate::made::write(folder.path(), &records);
-    assert!(kraftlens(["info", arg(folder.path()), "-o", "json"]).out.contains("\"broken-partition\""));
+    assert!(find(&assess_path(folder.path()), "broken-partition").is_some());
 }
 
 #[test]
 fn a_zeroed_page_is_one_problem_that_loses_everything_from_its_first_batch() {
-    let diagnosis = changed(&case("restarts/kafka-4.4.0/k2"), |node| {
+    let answer = assess_changed(&case("restarts/kafka-4.4.0/k2"), |node| {
         let file = node.join(METADATA).join("00000000000000000000.log");
         let mut bytes = fs::read(&file).unwrap();
         bytes[8192..12288].fill(0);
         fs::write(file, bytes).unwrap();
     });
-    assert_eq!(codes(&diagnosis), ["crc-mismatch"]);
-    let problem = &diagnosis.problems[0].problem;
+    assert_eq!(codes(&answer), ["crc-mismatch"]);
+    let problem = &answer.diagnosis.causes[0].problem;
     assert_eq!(problem.lost.as_ref().and_then(|lost| lost.offsets).map(|(first, _)| first), problem.place.offset);
 }
 
 #[test]
 fn a_missing_identity_does_not_change_how_the_cluster_is_judged() {
     let remove = |node: &Path| fs::remove_file(node.join("meta.properties")).unwrap();
-    assert_eq!(codes(&changed(&case("restarts/kafka-3.5.2/k3"), remove)), ["no-identity"]);
+    assert_eq!(codes(&assess_changed(&case("restarts/kafka-3.5.2/k3"), remove)), ["no-identity"]);
 }
 
-/// Alone, each damaged node is advised to start the others first. Two of them would then elect a truncated log.
+/// Two of three that are started with truncated logs elect one of them.
 #[test]
-fn the_plan_for_all_copies_replaces_the_steps_for_one() {
-    for damaged in [&["n1", "n2"][..], &["n1", "n2", "n3"]] {
-        audited(THREE_VOTERS, |all| {
-            for node in damaged {
-                let file = all.join(node).join(METADATA).join("00000000000000000000.log");
-                let mut bytes = fs::read(&file).unwrap();
-                bytes[700] ^= 0xff;
-                fs::write(file, bytes).unwrap();
-            }
-            for [command, flag] in [["info", "-ojson"], ["info", "--all"], ["audit", "-ojson"], ["audit", "--all"]] {
-                let has_own = |path: &Path| kraftlens([command, arg(path), flag]).out.contains(Fix::LEADERLESS);
-                assert!(!has_own(all) && has_own(&all.join("n1")), "{command} {flag} {damaged:?}");
-            }
-            assert_eq!(json_of(&["info", arg(all)])["copies"][0]["problems"][0]["code"], "crc-mismatch");
-        });
-    }
-}
-
-#[test]
-fn a_problem_between_copies_is_in_sarif_and_junit() {
-    for (name, count) in [("NB-12-an-empty-disk-beside-a-lagging-one", 1), (THREE_VOTERS, 0)] {
-        for (format, mark) in [("sarif", r#""ruleId": "compare""#), ("junit", r#"type="compare""#)] {
-            let ran = kraftlens(["audit", arg(&case(name)), "-o", format]);
-            assert_eq!(ran.out.matches(mark).count(), count, "{name} {format}");
-        }
-    }
+fn damaged_voters_are_not_started_as_a_majority() {
+    let damaged = |nodes: &[&str]| {
+        assess_changed(&case(THREE_VOTERS), |all| nodes.iter().for_each(|node| damage(&all.join(node), 700)))
+    };
+    let two = damaged(&["n1", "n2"]);
+    assert!(two.plan.safety == Safety::Safe && starts(&two)[0].contains(&3), "{}", describe(&two));
+    assert_eq!(starts(&two)[0].len(), 2, "any two of a bare majority need the vote of node 3");
+    let all = damaged(&["n1", "n2", "n3"]);
+    assert!(all.plan.safety == Safety::DoNotStart && !starts_unconditionally(&all), "{}", describe(&all));
 }
 
 #[test]
 fn a_problem_between_copies_is_selected_like_any_other() {
     let folder = tempfile::tempdir().unwrap();
     let (nodes, baseline) = (folder.path().join("nodes"), folder.path().join("accepted.json"));
-    copy_folder(&case("NB-12-an-empty-disk-beside-a-lagging-one"), &nodes);
+    copy_folder(&case(EMPTY_AND_LAGGING), &nodes);
     let assert_reported = |more: &[&str], expected: bool| {
-        for (format, mark) in [("sarif", r#""ruleId": "compare""#), ("text", "  compare\n")] {
+        for (format, mark) in [
+            ("sarif", r#""ruleId": "records-at-risk""#),
+            ("junit", r#"type="records-at-risk""#),
+            ("text", "  records-at-risk\n"),
+        ] {
             let ran = kraftlens(["audit", arg(&nodes), "--fail-on", "error", "-o", format].iter().chain(more));
             assert_eq!((ran.out.contains(mark), ran.status), (expected, expected.into()), "{more:?}: {}", ran.out);
         }
     };
-    assert_reported(&["--rule", "compare"], true);
+    assert_reported(&["--rule", "records-at-risk"], true);
     assert_reported(&["--rule", "wide-acl"], false);
-    assert_reported(&["--ignore", "compare"], false);
+    assert_reported(&["--ignore", "records-at-risk"], false);
     assert_reported(&["--write-baseline", arg(&baseline)], true);
     assert_reported(&["--baseline", arg(&baseline)], false);
     // Now something else is wrong between them.
     fs::remove_dir_all(nodes.join("controller-1")).unwrap();
-    assert_reported(&["--baseline", arg(&baseline)], true);
-}
-
-#[test]
-fn info_fails_whenever_a_node_cannot_start_safely() {
-    let folder = tempfile::tempdir().unwrap();
-    copy_folder(&samples().join("kafka-4.4.0-dynamic/broker-1"), folder.path());
-    fs::create_dir(folder.path().join("d1/__cluster_metadata-0.bak")).unwrap();
-    let statuses = |path: &Path| {
-        ["-otext", "-ojson", "--fail-on=error", "--fail-on=never"]
-            .map(|flag| kraftlens(["info", arg(path), flag]).status)
-    };
-    assert_eq!(statuses(folder.path()), [1, 1, 1, 0]);
-    assert_eq!(statuses(&case("NB-12-an-empty-disk-beside-a-lagging-one")), [1, 1, 1, 0]);
-    // A broker is down, but this node can start.
-    assert_eq!(statuses(&samples().join("kafka-4.3.1-dynamic/controller-3001")), [0, 0, 1, 0]);
+    assert_eq!(kraftlens(["audit", arg(&nodes), "--fail-on", "error", "--baseline", arg(&baseline)]).status, 1);
 }

@@ -13,11 +13,10 @@ const ROWS: &[&[&str]] = &[
     &["kafka"],
     &["image"],
     &["analysis", "model"],
-    &["diff", "verify", "history", "activity", "preflight", "impact", "audit", "log_dirs", "compare"],
+    &["diff", "verify", "history", "activity", "preflight", "impact", "audit", "log_dirs"],
     &["tree", "table", "record_text"],
-    &["diagnosis"],
+    &["evidence", "predict", "diagnosis", "plan"],
     &["page"],
-    &["overview"],
     &["tui", "cli"],
 ];
 
@@ -52,6 +51,35 @@ fn modules_import_only_from_rows_above_their_own() {
         }
     }
     assert!(broken.is_empty(), "{}", broken.join("\n"));
+}
+
+/// Prose may name a tool, but its subcommands and options come from `AdminCommand`.
+#[test]
+fn only_kafka_tools_builds_admin_command_lines() {
+    let subcommands = "unregister|decommission|upgrade|downgrade|describe|format|random-uuid|(add|remove)-controller";
+    let command =
+        regex::Regex::new(&format!(r#""kafka-[a-z-]+\.sh"|kafka-[a-z-]+\.sh[\s\\]+(--|\{{|({subcommands})\b)"#))
+            .unwrap();
+    let src = project().join("src");
+    let builds = |path: &std::path::PathBuf| {
+        let text = std::fs::read_to_string(path).unwrap();
+        let code: Vec<&str> = text.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
+        command.is_match(&code.join("\n"))
+    };
+    let files = walk(&src).into_iter().filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
+    assert_eq!(files.filter(builds).collect::<Vec<_>>(), [src.join("kafka/tools.rs")]);
+}
+
+#[test]
+fn only_the_planner_orders_steps_and_edits() {
+    let src = project().join("src");
+    let files = walk(&src).into_iter().filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
+    let orders = |path: &std::path::PathBuf| {
+        let text = std::fs::read_to_string(path).unwrap();
+        text.contains("Step { action") || text.contains("FileEdit::")
+    };
+    let modules: Vec<String> = files.filter(orders).map(|path| module(path.strip_prefix(&src).unwrap()).0).collect();
+    assert!(!modules.is_empty() && modules.iter().all(|module| module == "plan"), "{modules:?}");
 }
 
 fn rank(module: &str) -> Option<usize> {

@@ -1,69 +1,67 @@
-//! `disks`: the cases, the samples, and a small node whose disks are spoilt in one way each. What Kafka does
+//! Log directories: the cases, the samples, and a small node whose disks are spoilt in one way each. What Kafka does
 //! at start was seen by starting Kafka 4.4.0 on disks that were spoilt so.
 
-use crate::cli::{arg, kraftlens, segment};
-use crate::made::{D1, D2, T, U, broker, change, config, feature, partition, topic};
-use crate::support::{has_facts, numbers, project, samples};
+use crate::assessed::{assess_changed, assess_only, assess_path, assess_paths, case, describe, evidence, find};
+use crate::made::{D1, D2, T, U, broker, change, config, feature, partition, topic, write};
+use crate::started::copy_folder;
+use crate::support::{has_facts, samples};
+use kraftlens::diagnosis::{DiagnoseOptions, Scope};
 use kraftlens::ids::Uuid;
+use kraftlens::log::ServerProperties;
+use kraftlens::log_dirs::{Cause, Judgement, Refill};
+use kraftlens::plan::Assessment;
+use kraftlens::problem::{Problem, Severity, StartupEffect};
 use kraftlens::record::{RecordBuilder, record};
-use serde_json::Value;
 use std::fs;
-use std::path::Path;
 
-/// What the command answers in JSON, and its exit status.
-fn answer(args: &[&str]) -> (Value, i32) {
-    let ran = kraftlens([&["disks", "--format", "json"], args].concat());
-    let answer = serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{args:?}: {e}: {}{}", ran.out, ran.err));
-    (answer, ran.status)
+/// The name and the judgement of each partition directory.
+fn judgements(answer: &Assessment) -> Vec<(&str, Judgement)> {
+    let nodes = answer.cluster.nodes.iter().zip(&answer.diagnosis.disks);
+    let dirs = nodes.flat_map(|(node, disks)| node.log_dirs.iter().zip(&disks.judgements));
+    let found = dirs.flat_map(|(dir, judgements)| dir.folders.iter().zip(judgements));
+    found.map(|(found, judgement)| (&*found.name, *judgement)).collect()
 }
 
-/// Name, class and what Kafka does, of each directory of a log dir.
-fn folders(dir: &Value) -> Vec<[String; 3]> {
-    let text = |folder: &Value, key: &str| folder[key].as_str().unwrap().to_owned();
-    let all = dir["directories"].as_array().unwrap().iter();
-    all.map(|f| ["name", "class", "atStart"].map(|key| text(f, key))).collect()
+/// The name and class of each partition directory, and what Kafka does with it.
+fn folders(answer: &Assessment) -> Vec<[&str; 3]> {
+    judgements(answer).into_iter().map(|(name, own)| [name, own.class.name(), own.at_start.name()]).collect()
 }
 
-/// Codes and weights of the problems, those of the state left out.
-fn codes(answer: &Value) -> Vec<String> {
-    let all = answer["problems"].as_array().unwrap().iter();
-    let mut all: Vec<String> = all
-        .map(|f| {
-            let text = |key: &str| f[key].as_str().unwrap();
-            format!("{} {}", text("severity"), text("code"))
-        })
-        .collect();
+/// The problems of the log directories, with those that they explain.
+fn problems(answer: &Assessment) -> impl Iterator<Item = &Problem> {
+    let causes = answer.diagnosis.causes.iter().filter(|cause| matches!(cause.scope, Scope::Node | Scope::Quorum));
+    causes.flat_map(|cause| cause.problems())
+}
+
+/// The severity and code of each of [`problems`], sorted.
+fn codes(answer: &Assessment) -> Vec<String> {
+    let mut all: Vec<String> =
+        problems(answer).map(|problem| format!("{} {}", problem.severity, problem.code)).collect();
     all.sort();
     all
 }
 
-fn case(name: &str) -> String {
-    let path = project().join("tests/cases").join(name);
-    arg(&path).to_owned()
+fn starts(answer: &Assessment) -> bool {
+    let mut all = answer.diagnosis.causes.iter().flat_map(|cause| cause.problems());
+    all.all(|problem| problem.effect != Some(StartupEffect::Refuses))
 }
 
 #[test]
 fn a_folder_without_a_topic_id_is_the_one_problem() {
-    let (answer, status) = answer(&[&case("BR-35-partition-without-topic-id/data")]);
-    assert_eq!((codes(&answer), status), (vec!["warning no-topic-id".into()], 1));
-    assert_eq!(
-        folders(&answer["logDirs"][0]),
-        [["orders-0", "right", "opens"], ["orders-1", "no-topic-id", "puts-aside"],]
-    );
+    let answer = assess_path(&case("BR-35-partition-without-topic-id/data"));
+    assert_eq!(codes(&answer), ["warning no-topic-id"]);
+    assert_eq!(folders(&answer), [["orders-0", "right", "opens"], ["orders-1", "no-topic-id", "puts-aside"]]);
     // The id by its name is a guess, and told as one.
-    let folder = &answer["logDirs"][0]["directories"][1];
-    assert_eq!(folder["topicId"], Value::Null);
-    assert_eq!(folder["wantedTopicId"], "SLv6ZqGcT4a0qgAT-nhGQQ");
-    let summary = answer["problems"][0]["summary"].as_str().unwrap();
+    assert_eq!(judgements(&answer)[1].1.wanted.unwrap().to_string(), "SLv6ZqGcT4a0qgAT-nhGQQ");
+    let summary = &find(&answer, "no-topic-id").unwrap().summary;
     assert!(summary.contains("probably"), "{summary}");
 }
 
 #[test]
 fn seven_folders_are_each_of_a_class_of_their_own() {
-    let (answer, status) = answer(&[&case("BR-36-disk-against-metadata/data")]);
-    assert_eq!(status, 1);
+    let answer = assess_path(&case("BR-36-disk-against-metadata/data"));
     assert_eq!(
-        folders(&answer["logDirs"][0]),
+        folders(&answer),
         [
             ["billing-0", "not-a-replica", "puts-aside"],
             ["gone-0", "unknown-topic", "puts-aside"],
@@ -74,13 +72,10 @@ fn seven_folders_are_each_of_a_class_of_their_own() {
             ["test-topic-3", "recreated", "puts-aside"],
         ]
     );
-    let missing = answer["nodes"][0]["missing"].as_array().unwrap();
-    let missing: Vec<String> =
-        missing.iter().map(|m| format!("{}-{}", m["topic"].as_str().unwrap(), m["partition"])).collect();
+    let missing = answer.diagnosis.disks[0].missing.iter();
+    let missing: Vec<String> = missing.map(|replica| format!("{}-{}", replica.topic, replica.partition)).collect();
     assert_eq!(missing.join(" "), "orders-0 orders-1 orders-2 test-topic-0 test-topic-1 test-topic-2 test-topic-3");
-    let all = answer["problems"].as_array().unwrap();
-    let recreated = all.iter().find(|f| f["code"] == "recreated-topic").unwrap();
-    let words = recreated["summary"].as_str().unwrap();
+    let words = &find(&answer, "recreated-topic").unwrap().summary;
     assert!(
         has_facts(words, &["deleted", "20", "2026-01-01T00:00:01.250Z"])
             && has_facts(words, &["created", "21", "2026-01-01T00:00:01.500Z"]),
@@ -88,76 +83,34 @@ fn seven_folders_are_each_of_a_class_of_their_own() {
     );
 }
 
+/// Node 1001 has a disk of another cluster, node 1003 one directory.id twice, and 1389 is not registered.
 #[test]
-fn identities_stand_side_by_side_and_the_odd_ones_are_told() {
-    let root = case("BR-38-identity-mismatch");
-    let (all, status) = answer(&[&root]);
-    assert_eq!(status, 1);
-    let text = |value: &Value| value.as_str().unwrap_or("none").to_owned();
-    let rows: Vec<String> = all["logDirs"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .map(|dir| {
-            format!(
-                "{} {} {} {} {} {}",
-                text(&dir["path"]).strip_prefix(&root).unwrap(),
-                text(&dir["clusterId"]),
-                dir["nodeId"],
-                text(&dir["directoryId"]),
-                dir["propertiesVersion"],
-                text(&dir["standing"]),
-            )
-        })
-        .collect();
-    assert_eq!(
-        rows,
-        [
-            "/node-1001/disk-a XuKV9HAAQNGKQ3zEPwcnPw 1001 LlXnk0FXT5CWQ-AJF7_A0A 1 registered",
-            "/node-1001/disk-b XuKV9HAAQNGKQ3zEPwcnPw 1001 n0fCCsVPSl2q2bVSTAoofQ 1 registered",
-            "/node-1001/disk-c kWFjDzksQ8Ww1lUMWb1n0A 1001 J7o29irhSxS7coditF3yzQ 1 registered",
-            "/node-1003/disk-a XuKV9HAAQNGKQ3zEPwcnPw 1003 GhHwTJmsT_Szh84yRxzQUg 1 registered",
-            "/node-1003/disk-b XuKV9HAAQNGKQ3zEPwcnPw 1003 GhHwTJmsT_Szh84yRxzQUg 1 registered",
-            "/node-1389/disk-a XuKV9HAAQNGKQ3zEPwcnPw 1389 none 1 unknown-node",
-            "/zookeeper-era/disk-a XuKV9HAAQNGKQ3zEPwcnPw 1002 none 0 untold",
-        ]
-    );
-    assert_eq!(
-        codes(&all),
-        [
-            "error identity-mismatch",
-            "error identity-mismatch",
-            "info no-directory-id",
-            "info no-directory-id",
-            "warning absent-directory",
-            "warning unregistered-node",
-        ]
-    );
+fn odd_identities_are_found_on_their_nodes() {
+    let answer = assess_path(&case("BR-38-identity-mismatch"));
+    let nodes_with = |code: &str| -> Vec<i32> {
+        let causes = answer.diagnosis.causes.iter().filter(|cause| cause.problem.code.as_str() == code);
+        causes.flat_map(|cause| crate::assessed::ids(&answer.cluster, &cause.nodes)).collect()
+    };
+    assert_eq!(nodes_with("identity-mismatch"), [1001, 1003], "{}", describe(&answer));
+    assert_eq!(nodes_with("unregistered-node"), [1389], "{}", describe(&answer));
+    assert_eq!(nodes_with("no-directory-id"), [1002, 1389], "{}", describe(&answer));
     // The two that agree, and the registration knows a third.
-    let two = ["disk-a", "disk-b"].map(|disk| format!("{root}/node-1001/{disk}"));
-    let (two, _) = answer(&[&two[0], &two[1]]);
-    assert_eq!(codes(&two), ["warning absent-directory"]);
-    assert_eq!(two["nodes"][0]["starts"], true);
-    // Said to be of one node, those of another are wrong.
-    let (other, _) = answer(&[&format!("{root}/node-1001/disk-a"), "--node", "1389"]);
-    assert!(codes(&other).contains(&"error identity-mismatch".to_owned()));
+    let two = assess_changed(&case("BR-38-identity-mismatch/node-1001"), |node| {
+        fs::remove_dir_all(node.join("disk-c")).unwrap();
+    });
+    assert!(codes(&two) == ["info absent-directory"] && starts(&two), "{}", describe(&two));
 }
 
 /// Reserved ids stand for no directory that could be the wrong one.
 #[test]
-fn replicas_without_a_directory_are_missing_with_the_name_of_their_state() {
-    let folder = tempfile::tempdir().unwrap();
-    let metadata = case("BR-39-reserved-directory-ids/b-level-19");
-    for (node, name) in [(1, Value::Null), (2, "UNASSIGNED".into()), (3, "LOST".into())] {
-        let text = format!("version=1\nnode.id={node}\ncluster.id=XuKV9HAAQNGKQ3zEPwcnPw\n");
-        fs::write(folder.path().join("meta.properties"), text).unwrap();
-        let (answer, _) = answer(&[arg(folder.path()), "--metadata", &metadata]);
-        let missing = &answer["nodes"][0]["missing"];
-        match node {
-            // Its directory is registered, and is none of these.
-            1 => assert_eq!(missing.as_array().unwrap().len(), 0, "{answer}"),
-            _ => assert_eq!(missing[0]["directoryName"], name, "{answer}"),
-        }
+fn replicas_without_a_directory_are_missing_with_their_reserved_id() {
+    // The directory of node 1 is registered, and is none of these.
+    for (node, directory) in [(1, None), (2, Some(Uuid::UNASSIGNED)), (3, Some(Uuid::LOST))] {
+        let answer = assess_changed(&case("BR-39-reserved-directory-ids/b-level-19"), |dir| {
+            let text = format!("version=1\nnode.id={node}\ncluster.id=XuKV9HAAQNGKQ3zEPwcnPw\n");
+            fs::write(dir.join("meta.properties"), text).unwrap();
+        });
+        assert_eq!(answer.diagnosis.disks[0].missing.first().map(|replica| replica.directory), directory);
     }
 }
 
@@ -167,13 +120,11 @@ fn disks_of_a_healthy_broker_are_right() {
     for (sample, right, delete) in
         [("kafka-4.4.0-dynamic/broker-1", 15, 0), ("kafka-3.9.2-static/broker-1", 17, 1), ("kafka-3.3.2-static", 16, 1)]
     {
-        let (answer, status) = answer(&[arg(&samples().join(sample))]);
-        assert_eq!((codes(&answer), status), (vec![], 0), "{answer}");
-        let dirs = answer["logDirs"].as_array().unwrap();
-        let all: Vec<[String; 3]> = dirs.iter().flat_map(folders).collect();
-        let count = |class: &str| all.iter().filter(|[_, of, _]| of == class).count();
-        assert_eq!((count("right"), count("delete")), (right, delete), "{sample}");
-        assert_eq!(all.len(), right + delete, "{sample}");
+        let answer = assess_path(&samples().join(sample));
+        assert!(problems(&answer).all(|problem| problem.severity == Severity::Info), "{}", describe(&answer));
+        let all = folders(&answer);
+        let count = |class: &str| all.iter().filter(|[_, of, _]| *of == class).count();
+        assert_eq!((count("right"), count("delete"), all.len()), (right, delete, right + delete), "{sample}");
     }
 }
 
@@ -192,7 +143,9 @@ impl Disks {
             partition(T, 2, &[2]),
         ];
         records.extend_from_slice(more);
-        segment(&disks.path("d1/__cluster_metadata-0"), &records);
+        let metadata = disks.path("d1/__cluster_metadata-0");
+        fs::create_dir_all(&metadata).unwrap();
+        write(&metadata, &records);
         disks.identity("d1", 1, D1);
         disks.identity("d2", 1, D2);
         disks.partition("d1/t-0", T);
@@ -216,14 +169,18 @@ impl Disks {
         fs::write(self.path(folder).join("partition.metadata"), text).unwrap();
     }
 
+    #[track_caller]
+    fn assess(&self) -> Assessment {
+        assess_path(self.0.path())
+    }
+
     /// Codes, class of the directory of a name, what Kafka does with it, and whether it starts.
+    #[track_caller]
     fn told(&self, name: &str) -> (Vec<String>, String, bool) {
-        let (answer, _) = answer(&[arg(self.0.path())]);
-        let dirs = answer["logDirs"].as_array().unwrap();
-        let of_name = dirs.iter().flat_map(folders).find(|[n, ..]| n == name);
+        let answer = self.assess();
+        let of_name = folders(&answer).into_iter().find(|[own, ..]| *own == name);
         let folder = of_name.map_or_else(String::new, |[_, class, does]| format!("{class} {does}"));
-        let starts = answer["nodes"][0]["starts"].as_bool().unwrap();
-        (codes(&answer), folder, starts)
+        (codes(&answer), folder, starts(&answer))
     }
 }
 
@@ -301,18 +258,14 @@ fn an_empty_replica_may_be_elected_before_those_that_have_the_data() {
                 fs::write(disks.path(dir).join(".kafka_cleanshutdown"), text).unwrap();
             }
         }
-        let (answer, _) = answer(&[arg(disks.0.path())]);
-        let missing = &answer["nodes"][0]["missing"][0];
-        let summary = answer["problems"][0]["summary"].as_str().unwrap();
-        // After broker 1 and its partition, the summary names the brokers to start.
-        let (_, advice) = summary.split_once("directory").unwrap();
-        assert_eq!(serde_json::json!(numbers(advice)), missing["holders"], "{summary}");
-        format!("{}; {} {}", codes_of(&answer), missing["refill"].as_str().unwrap(), missing["holders"])
+        let answer = disks.assess();
+        (codes(&answer).join(", "), answer.diagnosis.disks[0].missing[0].refill.clone())
     };
-    let raced = "error missing-replica; lost-if-first [2]";
-    let later = "warning missing-replica; copied-later [2]";
-    let last = "error missing-replica; lost []";
-    assert_eq!(told(&both, Some(10)), raced);
+    let [error, warning] = ["error", "warning"].map(|severity| format!("{severity} missing-replica"));
+    let raced = |cause| (error.clone(), Refill::Raced(vec![2], cause));
+    let later = (warning.clone(), Refill::Later(vec![2]));
+    let last = (error.clone(), Refill::Lost);
+    assert_eq!(told(&both, Some(10)), raced(Cause::CleanShutdown));
     // Killed, or shut down in an earlier life: it leaves the ELR when it registers.
     assert_eq!(told(&both, None), later);
     assert_eq!(told(&both, Some(9)), later);
@@ -323,10 +276,10 @@ fn an_empty_replica_may_be_elected_before_those_that_have_the_data() {
     assert_eq!(told(&[nobody(vec![1], vec![])], Some(10)), last);
     assert_eq!(told(&[nobody(vec![2], vec![])], Some(10)), later);
     let unclean = config(2, "t", ENABLE, Some("true"));
-    assert_eq!(told(&[nobody(vec![2], vec![]), unclean], None), raced);
+    assert_eq!(told(&[nobody(vec![2], vec![]), unclean], None), raced(Cause::UncleanElection));
     // Somebody leads.
     let led = change(1).set("Leader", 2).set("Isr", vec![2]);
-    assert_eq!(told(&[led], Some(10)), "warning missing-replica; copied []");
+    assert_eq!(told(&[led], Some(10)), (warning, Refill::Copied));
 }
 
 /// With the log dirs of two nodes in hand nobody can tell whether they are those of one, but by the metadata.
@@ -334,13 +287,8 @@ fn an_empty_replica_may_be_elected_before_those_that_have_the_data() {
 fn a_directory_of_another_broker_is_told() {
     let disks = Disks::new(&[broker(2, 3, 25, "a", &[]).set("LogDirs", vec![U])]);
     disks.identity("d2", 2, D2);
-    let (answer, _) = answer(&[arg(disks.0.path())]);
-    let codes = codes_of(&answer);
-    assert!(codes.contains("error foreign-log-directory"), "{codes}");
-    assert!(!codes.contains("unregistered-directory"), "{codes}");
-    assert_eq!(answer["nodes"][1]["starts"], false);
-    let text = kraftlens(["disks", arg(disks.0.path())]).out;
-    assert!(text.contains("--node ID"), "{text}");
+    let codes = codes(&disks.assess()).join(", ");
+    assert!(codes.contains("error foreign-log-directory") && !codes.contains("unregistered-directory"), "{codes}");
 }
 
 #[test]
@@ -367,9 +315,7 @@ fn what_keeps_a_broker_from_starting_is_told() {
     // A second metadata log.
     fs::create_dir(disks.path("d2/__cluster_metadata-0")).unwrap();
     let mismatch = ["error identity-mismatch"];
-    let ran = kraftlens(["disks", arg(disks.0.path()), "--format", "json"]);
-    let told_of: Value = serde_json::from_str(&ran.out).unwrap();
-    assert_eq!(codes(&told_of), mismatch);
+    assert_eq!(disks.told(""), told(&mismatch, "", false));
     fs::remove_dir(disks.path("d2/__cluster_metadata-0")).unwrap();
 
     // A reserved directory id, then one that the broker has not registered.
@@ -381,14 +327,8 @@ fn what_keeps_a_broker_from_starting_is_told() {
     assert_eq!(disks.told(""), told(&new, "", true));
 
     fs::remove_file(disks.path("d2/meta.properties")).unwrap();
-    let paths = ["d1", "d2"].map(|dir| disks.path(dir));
-    let (none, status) = answer(&[arg(&paths[0]), arg(&paths[1])]);
-    assert_eq!((codes_of(&none), status), ("error no-identity".to_owned(), 1));
-    assert_eq!(none["nodes"][0]["starts"], false);
-}
-
-fn codes_of(answer: &Value) -> String {
-    codes(answer).join(", ")
+    let answer = assess_paths(&["d1", "d2"].map(|dir| disks.path(dir)));
+    assert!(self::codes(&answer) == ["error no-identity"] && !self::starts(&answer), "{}", describe(&answer));
 }
 
 /// A file that is damaged takes the whole disk with it; a link is told and not followed.
@@ -404,35 +344,24 @@ fn topic_ids_that_cannot_be_read() {
         disks.partition("elsewhere/t-0", U);
         fs::remove_dir_all(disks.path("d1/t-0")).unwrap();
         std::os::unix::fs::symlink(disks.path("elsewhere/t-0"), disks.path("d1/t-0")).unwrap();
-        let paths = ["d1", "d2"].map(|dir| disks.path(dir));
-        let (linked, _) = answer(&[arg(&paths[0]), arg(&paths[1])]);
-        assert_eq!(codes_of(&linked), "warning unread-directory");
-        assert_eq!(folders(&linked["logDirs"][0])[0], ["t-0", "unread", "unknown"]);
+        let linked = assess_paths(&["d1", "d2"].map(|dir| disks.path(dir)));
+        assert_eq!(codes(&linked), ["info unread-directory"]);
+        assert_eq!(folders(&linked)[0], ["t-0", "unread", "unknown"]);
     }
 }
 
 #[test]
 fn a_voter_with_another_directory_is_no_voter() {
-    let sample = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    let folder = tempfile::tempdir().unwrap();
-    let copy = folder.path().join("__cluster_metadata-0");
-    fs::create_dir(&copy).unwrap();
-    for entry in fs::read_dir(sample.join("__cluster_metadata-0")).unwrap() {
-        let path = entry.unwrap().path();
-        fs::copy(&path, copy.join(path.file_name().unwrap())).unwrap();
+    const OWN: &str = "directory.id=JEXGHDFPRpeXXXnFhSEUpA";
+    // Without one, Kafka would make one up, and that is no voter's.
+    for (line, is_voter) in [(OWN.to_owned(), true), (format!("directory.id={U}"), false), (String::new(), false)] {
+        let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/controller-3001"), |node| {
+            let file = node.join("meta.properties");
+            fs::write(&file, fs::read_to_string(&file).unwrap().replace(OWN, &line)).unwrap();
+        });
+        let expected = Vec::from_iter((!is_voter).then_some((Severity::Error, "replaced-voter-directory")));
+        assert_eq!(crate::assessed::alarms(&answer), expected, "{line}");
     }
-    let properties = fs::read_to_string(sample.join("meta.properties")).unwrap();
-    let write = |text: &str| fs::write(folder.path().join("meta.properties"), text).unwrap();
-    write(&properties);
-    assert_eq!(codes_of(&answer(&[arg(folder.path())]).0), "");
-    write(&properties.replace("JEXGHDFPRpeXXXnFhSEUpA", &U.to_string()));
-    let (other, _) = answer(&[arg(folder.path())]);
-    assert_eq!(codes_of(&other), "error replaced-voter-directory");
-    // Kafka would make one up, and that is no voter's.
-    write(&properties.replace("directory.id=JEXGHDFPRpeXXXnFhSEUpA", ""));
-    let (without, _) = answer(&[arg(folder.path())]);
-    let codes = codes_of(&without);
-    assert!(codes.contains("error replaced-voter-directory"), "{codes}");
 }
 
 /// Data of several topics under metadata that never had one of them: one alarm, and not one for each directory.
@@ -456,37 +385,17 @@ fn metadata_of_another_cluster_is_told_once() {
     assert!(codes.contains(&"warning orphan-directory".to_owned()), "{codes:?}");
 }
 
-#[test]
-fn the_exit_status_follows_fail_on_and_what_cannot_be_read() {
-    let path = case("BR-35-partition-without-topic-id/data");
-    for (weight, status) in [("error", 0), ("warning", 1), ("info", 1), ("never", 0)] {
-        let ran = kraftlens(["disks", &path, "--fail-on", weight]);
-        assert_eq!(ran.status, status, "{weight}: {}", ran.err);
-    }
-    let ran = kraftlens(["disks", &path, "/no/such/disk"]);
-    assert_eq!(ran.status, 2);
-    assert!(ran.err.contains("/no/such/disk") && ran.out.contains("no-topic-id"));
-    let ran = kraftlens(["disks", &format!("{path}/orders-0")]);
-    assert_eq!(ran.status, 2);
-    assert!(ran.err.contains("give the log dir"), "{}", ran.err);
-    // Without metadata the partitions are told all the same.
-    let disks = Disks::new(&[]);
-    disks.partition("d2/t-0", T);
-    let (told, status) = answer(&[arg(&disks.path("d2"))]);
-    assert_eq!((codes_of(&told), status), ("warning nothing-to-compare".into(), 1));
-}
-
 /// The node of a configuration file is that of all disks.
 #[test]
 fn a_configuration_names_the_node() {
-    let disks = Disks::new(&[]);
-    let file = disks.path("server.properties");
-    fs::write(&file, "node.id=1\n").unwrap();
-    let of = |file: &Path| answer(&[arg(disks.0.path()), "--server-properties", arg(file)]).0;
-    assert_eq!(codes_of(&of(&file)), "");
-    fs::write(&file, "node.id=2\n").unwrap();
-    let other = codes_of(&of(&file));
-    assert!(other.contains("error identity-mismatch"), "{other}");
+    let (disks, elsewhere) = (Disks::new(&[]), tempfile::tempdir().unwrap());
+    let with = |id: i32| {
+        let file = elsewhere.path().join("server.properties");
+        fs::write(&file, format!("node.id={id}\n")).unwrap();
+        let found = evidence(&[disks.0.path().to_owned()], &[ServerProperties::read(&file).unwrap()]);
+        codes(&assess_only(found, &DiagnoseOptions::default()))
+    };
+    assert_eq!([with(1), with(2)], [vec![], vec!["error server-properties"]]);
 }
 
 /// Brokers that are gone hold nothing here.
@@ -494,24 +403,7 @@ fn a_configuration_names_the_node() {
 fn an_unregistered_broker_lacks_no_replica() {
     let gone = record("UnregisterBrokerRecord", 0).set("BrokerId", 1).set("BrokerEpoch", 10i64);
     let disks = Disks::new(&[gone]);
-    let (answer, _) = answer(&[arg(disks.0.path())]);
-    assert_eq!(answer["nodes"][0]["missing"].as_array().unwrap().len(), 0);
-}
-
-/// A copy of the sample's broker, which has the only copies of some partitions on its first disk.
-fn broker_1() -> tempfile::TempDir {
-    let node = tempfile::tempdir().unwrap();
-    let from = samples().join("kafka-4.4.0-dynamic/broker-1");
-    for file in crate::support::walk(&from) {
-        let to = node.path().join(file.strip_prefix(&from).unwrap());
-        fs::create_dir_all(to.parent().unwrap()).unwrap();
-        fs::copy(&file, to).unwrap();
-    }
-    node
-}
-
-fn of_code<'a>(answer: &'a Value, code: &str) -> Vec<&'a Value> {
-    answer["problems"].as_array().unwrap().iter().filter(|problem| problem["code"] == code).collect()
+    assert_eq!(disks.assess().diagnosis.disks[0].missing, []);
 }
 
 #[test]
@@ -519,44 +411,43 @@ fn the_last_copy_may_still_be_there_under_another_name() {
     // Others have payments-0 as well.
     for (disk, name, is_last) in [("d1", "doomed-0", true), ("d2", "payments-0", false)] {
         for suffix in ["delete", "stray"] {
-            let node = broker_1();
             let aside = format!("{name}.0123456789abcdef0123456789abcdef-{suffix}");
-            fs::rename(node.path().join(disk).join(name), node.path().join(disk).join(&aside)).unwrap();
-            let (answer, _) = answer(&[arg(node.path())]);
-            let missing = of_code(&answer, "missing-replica");
-            let there = missing.iter().filter(|problem| problem["file"].as_str().is_some_and(|f| f.ends_with(&aside)));
-            let there: Vec<_> = there.map(|problem| problem["severity"].as_str().unwrap()).collect();
-            assert_eq!(there, if is_last { vec!["error"] } else { vec![] }, "{name} {suffix}: {missing:?}");
+            let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/broker-1"), |node| {
+                fs::rename(node.join(disk).join(name), node.join(disk).join(&aside)).unwrap();
+            });
+            let missing = problems(&answer).filter(|problem| problem.code.as_str() == "missing-replica");
+            let there =
+                missing.filter(|problem| problem.place.file.as_ref().is_some_and(|file| file.ends_with(&aside)));
+            let there: Vec<_> = there.map(|problem| problem.severity).collect();
+            assert_eq!(
+                there,
+                Vec::from_iter(is_last.then_some(Severity::Error)),
+                "{name} {suffix}{}",
+                describe(&answer)
+            );
         }
     }
 }
 
 #[test]
 fn a_disk_that_is_gone_costs_what_only_it_had() {
-    let metadata = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    for (disk, severity) in [("d1", "error"), ("d2", "warning")] {
-        let node = broker_1();
-        fs::remove_dir_all(node.path().join(disk)).unwrap();
-        let (answer, _) = answer(&[arg(node.path()), "--metadata", arg(&metadata)]);
-        let absent = of_code(&answer, "absent-directory");
-        assert_eq!(absent.len(), 1, "{disk}: {answer}");
-        assert_eq!(absent[0]["severity"], severity, "{disk}: {answer}");
+    for (disk, severity) in [("d1", Severity::Error), ("d2", Severity::Warning)] {
+        let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic"), |all| {
+            fs::remove_dir_all(all.join("broker-1").join(disk)).unwrap();
+        });
+        let absent = problems(&answer).filter(|problem| problem.code.as_str() == "absent-directory");
+        assert_eq!(absent.map(|problem| problem.severity).max(), Some(severity), "{disk}{}", describe(&answer));
     }
 }
 
 /// Kafka 4.4.0 does not start as a broker with such a directory, and as a controller begins an empty log.
 #[test]
 fn a_renamed_metadata_directory_is_not_sound() {
-    let node = tempfile::tempdir().unwrap();
-    let from = project().join("tests/cases/RF-16-nothing-uncommitted-on-a-single-voter/one-voter");
-    fs::copy(from.join("meta.properties"), node.path().join("meta.properties")).unwrap();
-    let renamed = node.path().join("__cluster_metadata-0.bak");
-    std::os::unix::fs::symlink(from.join("__cluster_metadata-0"), &renamed).unwrap();
-    let told = |path: &Path| {
-        let ran = kraftlens(["verify", arg(path), "--format", "json"]);
-        ran.out.contains("\"misnamed-file\"")
-    };
-    assert!(told(node.path()));
-    std::os::unix::fs::symlink(from.join("__cluster_metadata-0"), node.path().join("__cluster_metadata-0")).unwrap();
-    assert!(!told(&renamed), "a copy beside the log is no fault");
+    let node = case("RF-16-nothing-uncommitted-on-a-single-voter/one-voter");
+    let names =
+        |node: &std::path::Path| ["__cluster_metadata-0", "__cluster_metadata-0.bak"].map(|name| node.join(name));
+    let renamed = assess_changed(&node, |node| fs::rename(&names(node)[0], &names(node)[1]).unwrap());
+    assert!(find(&renamed, "misnamed-file").is_some(), "{}", describe(&renamed));
+    let copied = assess_changed(&node, |node| copy_folder(&names(node)[0], &names(node)[1]));
+    assert!(find(&copied, "misnamed-file").is_none(), "{}", describe(&copied));
 }

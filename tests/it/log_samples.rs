@@ -3,7 +3,7 @@
 use crate::support::{files, samples, trees};
 use kraftlens::error::ErrorKind;
 use kraftlens::ids::{Epoch, NodeId, Offset};
-use kraftlens::log::{FileKind, Log, Options, metadata_folders};
+use kraftlens::log::{FileKind, Log, Options};
 use kraftlens::problem::Severity;
 use serde_json::Value;
 use std::path::Path;
@@ -79,8 +79,8 @@ fn every_sample_folder_is_sound() {
 #[test]
 fn a_folder_of_nodes_names_its_metadata_folders() {
     let nodes = samples().join("kafka-4.4.0-dynamic");
-    let found = metadata_folders(&nodes, &Options::default()).unwrap();
-    let names: Vec<_> = found.folders.iter().map(|f| f.strip_prefix(&nodes).unwrap()).collect();
+    let found = crate::assessed::evidence(std::slice::from_ref(&nodes), &[]).clusters.remove(0).nodes;
+    let names: Vec<_> = found.iter().map(|node| node.log.folder().unwrap().strip_prefix(&nodes).unwrap()).collect();
     let wanted = [
         "broker-1/d1/__cluster_metadata-0",
         "controller-3001/__cluster_metadata-0",

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on has failed")]
 
 mod activity;
+mod assessed;
 mod audit;
 #[cfg(feature = "cli")]
 mod broker_configs;
@@ -41,7 +42,6 @@ mod kafka_tree;
 mod large;
 mod layers;
 mod listed;
-#[cfg(feature = "cli")]
 mod log_dirs;
 mod log_samples;
 #[path = "../made/mod.rs"]
@@ -51,8 +51,11 @@ mod next_release;
 #[path = "../nodes/mod.rs"]
 mod nodes;
 mod partitions;
+mod plans;
 #[cfg(feature = "cli")]
 mod preflight;
+#[path = "../quorum/mod.rs"]
+mod quorum;
 mod records;
 mod records_command;
 mod samples;

@@ -1,12 +1,14 @@
 //! Log directories on which a real node of 4.4.0 was started: `tests/cases/starts.jsonl` has what came of it, and
 //! `tests/cases/damaged.jsonl` what came of samples that were damaged at random.
 
+use crate::assessed::{assess_only, describe};
 use crate::started::{Start, starts};
-use kraftlens::audit::{Effort, Parameters};
-use kraftlens::diagnosis::{Diagnosis, judge_files, look};
+use kraftlens::diagnosis::{Cause, DiagnoseOptions};
+use kraftlens::evidence::collect;
 use kraftlens::log::{Log, Options, recover};
-use kraftlens::problem::Problem;
-use kraftlens::verify::{Does, Step, verify};
+use kraftlens::plan::{Action, Assessment, FileEdit, Step};
+use kraftlens::predict::StartupEvent;
+use kraftlens::problem::{Code, StartupEffect};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
@@ -49,7 +51,7 @@ fn logs_are_opened_as_by_kafka() {
 }
 
 /// What keeps these from coming up is not in the metadata: other directories and identities of the log directories,
-/// which `disks` judges, and a registration that the controllers refuse.
+/// which the diagnosis reports, and a registration that the controllers refuse.
 const ELSEWHERE: &[&str] = &[
     "cases/BR-02-wrong-file-given",
     "cases/BR-38-identity-mismatch/node-1001",
@@ -61,50 +63,36 @@ const ELSEWHERE: &[&str] = &[
 /// Lines of `damaged.jsonl` that are judged by role: without a metadata.version only controllers stop.
 const OF_BROKERS: &[&str] = &["damaged.jsonl:124:"];
 
-/// What Kafka did with a directory, and what `verify` and the diagnosis make of it.
-pub(crate) struct Verified {
-    pub(crate) name: String,
-    path: PathBuf,
-    pub(crate) kafka: serde_json::Value,
-    at_start: Vec<Step>,
-    pub(crate) problems: Vec<Problem>,
-    pub(crate) diagnosis: Diagnosis,
-}
-
-/// Shared between tests, because reading all directories takes seconds.
-pub(crate) static VERIFIED: LazyLock<Vec<Verified>> = LazyLock::new(|| {
-    let verified = |start: Start| {
-        // Several copies are the business of `compare`.
-        let report = verify(&start.path, &Options::default(), &mut |_| {}).ok()?;
-        let image = report.state.as_ref().unwrap().image();
-        let diagnosis = Diagnosis::of(&look(image.log(), &Parameters::default(), Effort::First, &()).unwrap());
-        let problems = judge_files(&report.problems, image);
-        Some(Verified {
-            name: start.name,
-            path: start.path,
-            kafka: start.kafka,
-            at_start: report.at_start,
-            problems,
-            diagnosis,
-        })
+/// Each directory with its answer. Shared between tests, because reading all of them takes seconds.
+static ASSESSED: LazyLock<Vec<(Start, Assessment)>> = LazyLock::new(|| {
+    let assess = |start: Start| {
+        let evidence = collect(std::slice::from_ref(&start.path), &[], &Options::default());
+        // Kafka was started on one node, so the answer for several says nothing about that start.
+        let is_one = matches!(evidence.clusters.as_slice(), [cluster] if cluster.nodes.len() == 1);
+        is_one.then(|| (start, assess_only(evidence, &DiagnoseOptions::default())))
     };
-    starts().into_iter().filter_map(verified).collect()
+    let all = starts();
+    let count = all.len();
+    let assessed: Vec<_> = all.into_iter().filter_map(assess).collect();
+    assert!(assessed.len() * 20 > count * 19, "only {} of {count} directories are one node", assessed.len());
+    assessed
 });
 
-/// Whether a node comes up, as the steps of its next start say.
 #[test]
 fn nodes_come_up_as_predicted() {
+    use StartupEffect::{DropsLog, Hangs, LoadsPartialSnapshot, StartsEmpty, SwapsSegment, Truncates};
     let mut wrong = Vec::new();
-    for start in VERIFIED.iter() {
+    for (start, answer) in ASSESSED.iter() {
         // Kafka was given an identity where a directory has none.
-        let given = |step: &Step| step.place.file.as_ref().is_some_and(|file| file.ends_with("meta.properties"));
-        let stops =
-            |does: &Does| !matches!(does, Does::CutsLog | Does::SwapsSegment | Does::DropsLog | Does::BeginsLog);
-        let steps = start.at_start.iter().filter(|step| !(start.path.ends_with(METADATA) && given(step)));
-        let does: Vec<Does> = steps.map(|step| step.does).collect();
-        let found = match does.iter().find(|does| stops(does)) {
-            None | Some(Does::LoadsPart) => "up",
-            Some(Does::Hangs) => "hangs",
+        let is_given = |event: &StartupEvent| {
+            start.path.ends_with(METADATA) && event.place.file.as_ref().is_some_and(|f| f.ends_with("meta.properties"))
+        };
+        let events = answer.diagnosis.startups[0].events.iter().filter(|event| !is_given(event));
+        let effects: Vec<StartupEffect> = events.map(|event| event.effect).collect();
+        let stops = |effect: &&StartupEffect| !matches!(effect, Truncates | SwapsSegment | DropsLog | StartsEmpty);
+        let found = match effects.iter().find(stops) {
+            None | Some(LoadsPartialSnapshot) => "up",
+            Some(Hangs) => "hangs",
             Some(_) => "failed",
         };
         if found != start.kafka["start"]
@@ -112,10 +100,46 @@ fn nodes_come_up_as_predicted() {
             && !OF_BROKERS.iter().any(|line| start.name.starts_with(line))
         {
             wrong.push(format!(
-                "{}: {found}, Kafka {} {}; {does:?}",
+                "{}: {found}, Kafka {} {}; {effects:?}",
                 start.name, start.kafka["start"], start.kafka["fault"]
             ));
         }
     }
     assert!(wrong.is_empty(), "{} wrong\n{}", wrong.len(), wrong.join("\n"));
+}
+
+#[test]
+fn the_diagnosis_agrees_with_kafka() {
+    let mut wrong = Vec::new();
+    for (start, answer) in ASSESSED.iter() {
+        let (diagnosis, is_up) = (&answer.diagnosis, start.kafka["start"] == "up");
+        // Kafka was given an identity where a directory has none.
+        let refuses = |cause: &Cause| {
+            cause.problem.effect == Some(StartupEffect::Refuses) && cause.problem.code != Code::NoIdentity
+        };
+        let fault = if diagnosis.worst().is_none() && diagnosis.caveat().is_none() && !is_up {
+            "healthy, but Kafka does not come up"
+        } else if is_up && diagnosis.problems().any(refuses) {
+            "refused, but Kafka comes up"
+        } else if diagnosis.worst().is_some() && answer.plan.steps.is_empty() {
+            "a problem without a step"
+        } else {
+            continue;
+        };
+        wrong.push(format!("{}: {fault}{}", start.name, describe(answer)));
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// One node's files never show that another node has its records.
+#[test]
+fn a_lone_node_drops_its_log_only_under_a_condition() {
+    for (start, answer) in ASSESSED.iter() {
+        let drops_log = |step: &&Step| {
+            matches!(&step.action, Action::Edit { edit: FileEdit::MoveAway { paths }, .. }
+                if paths.iter().any(|path| path.ends_with(METADATA)))
+        };
+        let mut steps = answer.plan.steps.iter().filter(drops_log);
+        assert!(steps.all(|step| step.only_if.is_some()), "{}{}", start.name, describe(answer));
+    }
 }

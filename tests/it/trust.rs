@@ -135,11 +135,12 @@ fn as_kafka_later_segments_go_with_the_first_bad_batch() {
 #[test]
 fn every_view_says_how_it_was_read() {
     let path = case("BR-09-checksum-fault/__cluster_metadata-0");
-    for (flag, trust, fact) in [("--untrusted", "untrusted", "1 batch"), ("--as-kafka", "as-kafka", "byte 432")] {
-        let reading = &crate::cli::json_of(&["info", flag, path.to_str().unwrap()])["copies"][0]["reading"];
-        let words = reading["note"].as_str().unwrap();
-        assert!(reading["trust"] == trust && words.contains(fact), "{reading}");
-        for command in ["info", "ls", "tree", "records"] {
+    for (flag, trust, fact) in
+        [("--untrusted", Trust::Untrusted, "1 batch"), ("--as-kafka", Trust::AsKafka, "byte 432")]
+    {
+        let words = &read(&path, trust).image().log().trust_words().unwrap();
+        assert!(words.contains(fact), "{words}");
+        for command in ["ls", "tree", "records"] {
             let ran = run(&[command, flag], &path);
             assert_eq!(ran.status, 1, "{command} {flag}: problems stay");
             assert!(ran.err.contains(words), "{command} {flag}: {}", ran.err);

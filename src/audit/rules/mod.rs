@@ -235,6 +235,9 @@ pub(super) const OF_LOG_DIRS: &[(&Rule, bool)] = &[
     (&reserved_topic::RULE, true),
 ];
 
+/// The rule about a node's own configuration.
+pub(super) const OF_CONFIG: &Rule = &server_properties::RULE;
+
 /// Rules about settings. Their problems date from the setting, so they do not show when an incident began.
 pub(super) const OF_SETTINGS: &[&Rule] = &[
     &old_metadata_version::RULE,

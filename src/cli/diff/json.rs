@@ -4,9 +4,9 @@ use super::Inputs;
 use crate::cli::json::{ChangedField, Origin, changed_fields};
 use crate::cli::sheet::Csv;
 use crate::diff::{self, Risk, damage};
+use crate::evidence::Subject;
 use crate::ids::{Offset, Position};
 use crate::model::{FieldChange, ObjectKey, Value};
-use crate::overview::Subject;
 use serde::Serialize;
 use std::io::{self, Write};
 

@@ -97,7 +97,5 @@ pub(crate) fn run(args: &WhatifArgs, common: &Common, console: &mut Console<'_>)
         }
         WhatifFormat::Text => console.show(&page::page(&report, common))?,
     }
-    let mut outcome = Outcome::of(audit.state.problems());
-    outcome.negative = report.is_harmful();
-    Ok(outcome)
+    Ok(Outcome::verdict(audit.state.problems(), report.is_harmful()))
 }

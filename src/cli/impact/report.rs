@@ -4,9 +4,9 @@
 use crate::analysis::ConfigSource;
 use crate::audit::Audit;
 use crate::diagnosis::PointInTime;
+use crate::evidence::Subject;
 use crate::impact::{Chances, Harm, Hit, Part, Without};
 use crate::model::Id;
-use crate::overview::Subject;
 use serde::{Serialize, Serializer};
 use std::path::Path;
 

@@ -126,8 +126,7 @@ pub(crate) fn run(args: &PreflightArgs, common: &Common, console: &mut Console<'
             console.show(&screen.page(args.all))?;
         }
     }
-    let mut outcome = Outcome::of(state.problems());
-    outcome.negative = accepted == Some(false);
-    outcome.failed = accepted.is_none();
+    let mut outcome = Outcome::verdict(state.problems(), accepted == Some(false));
+    outcome.failed |= accepted.is_none();
     Ok(outcome)
 }

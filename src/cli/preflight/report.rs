@@ -3,8 +3,8 @@
 use super::steps::Step;
 use super::words::Words;
 use crate::cli::json::Origin;
+use crate::evidence::Subject;
 use crate::image::State;
-use crate::overview::Subject;
 use crate::preflight::{
     Action, Answer, LeaderSource, Preflight, RangeSource, Refusal, Remedy, Verdict, VoterSource, Who,
 };

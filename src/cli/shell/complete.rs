@@ -52,7 +52,7 @@ pub(super) fn wanted<'w>(before: &[String], last: &'w str) -> Wanted<'w> {
         [man] if man == "man" => Wanted::Command(last),
         [cd] if cd == "cd" => Wanted::Path(last),
         [first, ..] if matches!(first.as_str(), "cat" | "find" | "ls" | "tree") => Wanted::Path(last),
-        [first, ..] if matches!(first.as_str(), "diff" | "compare" | "disks" | "open") => Wanted::File,
+        [first, ..] if matches!(first.as_str(), "diff" | "compare" | "open") => Wanted::File,
         _ => Wanted::Nothing,
     }
 }

@@ -173,7 +173,7 @@ impl<'a> OurShell<'a> {
             Some(Command::Cat(args)) if !args.compat => cat::show(&args, here, console)?,
             Some(Command::Find(args)) if !args.compat => find::show(&args, here, console)?,
             Some(Command::Tree(args)) if !args.compat => tree::show(&args, here, console)?,
-            command => cli::answer(command, None, &common, console)?.failed,
+            command => cli::answer(command, Vec::new(), &common, console)?.failed,
         };
         cli::outcome::print_notes(&common, console.err);
         Ok(After::of(failed))

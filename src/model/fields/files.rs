@@ -223,6 +223,13 @@ pub(in crate::model) static PROBLEM: &[Field] = &[
         to.all(all.iter());
     }),
     Field::new("kafka", T::Text, "", "what Kafka does with it").problem(|p, to| to.put(p.kafka.as_deref())),
+    Field::new("effect", T::Text, "", "the same as a fixed value, if it affects a node's start")
+        .problem(|p, to| to.put(p.effect.map(|effect| effect.name()))),
+    Field::new("details", T::Fields, "", "further facts for people").problem(|p, to| {
+        let detail =
+            |(label, text): &(String, String)| Fields::new().with("label", &**label).with("text", &**text).into();
+        to.all(p.details.iter().map(detail).collect::<Vec<Value>>().iter());
+    }),
     Field::new("restLoads", T::Bool, "", "whether the rest would load without this record")
         .problem(|p, to| to.put(p.rest_loads)),
     Field::new("evidence", T::Fields, "", "the affected objects")

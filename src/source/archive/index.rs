@@ -4,7 +4,7 @@ use super::expand::Packed;
 use super::keep::{Kept, Piece, TOPIC_DATA, Worth};
 use super::tar::{self, Fault, Kind, Stream, Tar, salvage};
 use super::{Archive, Data, Member, zip};
-use crate::source::Bytes;
+use crate::source::{Access, Bytes};
 use std::collections::btree_map::Entry;
 use std::ops::Bound;
 use std::path::{Component, Path, PathBuf};
@@ -21,14 +21,14 @@ const MET_AT_MOST: u64 = 64 << 20;
 
 impl Archive {
     /// Adds a member; false when there is no budget for more of them.
-    fn add(&mut self, name: PathBuf, size: u64, data: Data) -> bool {
+    fn add(&mut self, name: PathBuf, size: u64, data: Data, access: Option<Access>) -> bool {
         if !self.budget.take(cost(&name)) {
             let count = self.members.len();
             let what = format!("more than {count} members; the rest are ignored");
             self.tell(Fault { position: 0, what });
             return false;
         }
-        let member = Member { size, data, replaced: 0 };
+        let member = Member { size, data, access, replaced: 0 };
         match self.members.entry(name) {
             Entry::Vacant(free) => {
                 free.insert(member);
@@ -53,6 +53,12 @@ impl Archive {
             let folder = entry.name.parent().unwrap_or(Path::new(""));
             let data = match entry.kind {
                 Kind::Nothing => continue,
+                Kind::Directory => {
+                    if self.budget.take(cost(&entry.name)) {
+                        self.directories.insert(entry.name, entry.access);
+                    }
+                    continue;
+                }
                 Kind::Link { target, symbolic } => {
                     // Links are charged like members, even dangling ones.
                     if !self.budget.take(cost(&entry.name).saturating_add(cost(&target))) {
@@ -90,7 +96,7 @@ impl Archive {
                 _ => entry.size,
             };
             let is_kept = matches!(data, Data::Plain(..)) && held.is_none();
-            if !self.add(entry.name.clone(), size, data) {
+            if !self.add(entry.name.clone(), size, data, entry.access) {
                 break;
             }
             if is_kept {
@@ -159,10 +165,10 @@ impl Archive {
                 let member = found.and_then(|found| self.members.get(&found));
                 if let Some(member) = member {
                     let (size, data) = (member.size, member.data.clone());
-                    self.add(name, size, data);
+                    self.add(name, size, data, None);
                 } else if round == ROUNDS {
                     let words = format!("it is a link to {}, which is not in the archive", target.display());
-                    self.add(name, 0, Data::Refused(words.into()));
+                    self.add(name, 0, Data::Refused(words.into()), None);
                 } else {
                     left.push((name, target, symbolic));
                 }
@@ -195,7 +201,7 @@ impl Archive {
             Ok(kept) => (kept.bytes.len() as u64, kept.into_data()),
             Err(why) => (0, Data::Refused(why)),
         };
-        self.add(name.into(), size, data);
+        self.add(name.into(), size, data, None);
     }
 
     pub(super) fn zip(&mut self, held: &Arc<Bytes>) {
@@ -211,7 +217,7 @@ impl Archive {
                 }
                 Err(why) => (entry.size, Data::Refused(why.into())),
             };
-            self.add(name, size, data)
+            self.add(name, size, data, None)
         });
         for fault in faults {
             self.tell(fault);

@@ -2,6 +2,7 @@
 
 use super::index::inner;
 use super::keep::{Piece, Taker};
+use crate::source::Access;
 use std::io::{self, BufRead, Read};
 use std::path::{Path, PathBuf};
 use tar::{EntryType, GnuExtSparseHeader, GnuSparseHeader, Header, PaxExtensions};
@@ -33,6 +34,7 @@ pub(super) trait Stream: Read {
 
 #[derive(Debug)]
 pub(super) enum Kind {
+    Directory,
     File,
     /// A link to another member.
     Link {
@@ -54,6 +56,7 @@ pub(super) struct Entry {
     pub(super) kind: Kind,
     /// The file size in bytes.
     pub(super) size: u64,
+    pub(super) access: Option<Access>,
     /// Offset and length of each stored region of a sparse file.
     pub(super) pieces: Option<Vec<(u64, u64)>>,
 }
@@ -248,7 +251,17 @@ impl<S: Stream> Tar<S> {
         self.hold(stored);
         let path = extended.sparse_name.or(extended.name);
         let path = path.unwrap_or_else(|| header.path_bytes().into_owned());
-        let mut entry = Entry { content: self.at, name: PathBuf::new(), kind: Kind::File, size: stored, pieces: None };
+        let id = |id: io::Result<u64>| u32::try_from(id.ok()?).ok();
+        let access =
+            || Some(Access { uid: id(header.uid())?, gid: id(header.gid())?, mode: header.mode().ok()? & 0o7777 });
+        let mut entry = Entry {
+            content: self.at,
+            name: PathBuf::new(),
+            kind: Kind::File,
+            size: stored,
+            access: access(),
+            pieces: None,
+        };
         match header.entry_type() {
             EntryType::Symlink | EntryType::Link => {
                 let link = extended.link;
@@ -266,13 +279,13 @@ impl<S: Stream> Tar<S> {
                 self.hold(0);
             }
             EntryType::Directory => {
-                entry.kind = Kind::Nothing;
+                entry.kind = Kind::Directory;
                 self.hold(0);
             }
             // GNU extensions: volume labels, multi-volume continuations and directory listings.
             kind if b"VMDN".contains(&kind.as_byte()) => entry.kind = Kind::Nothing,
             // Old tars mark directories only by a trailing slash.
-            EntryType::Regular if path.ends_with(b"/") => entry.kind = Kind::Nothing,
+            EntryType::Regular if path.ends_with(b"/") => entry.kind = Kind::Directory,
             _ => match extended.sparse_form {
                 None => {}
                 Some((1, 0)) => self.sparse(extended.sparse, &mut entry)?,

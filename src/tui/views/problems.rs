@@ -46,13 +46,12 @@ impl Source for Problems {
             let row = Row::new(problem.severity.into(), [&problem.message, problem.code]).styled(1, theme::DIM);
             row.with_details(problem.code, problem.details.clone(), None)
         });
-        let empty = if health.is_thorough { "No problem found." } else { "No damage found; still checking …" };
         let hint = if all { "" } else { " (a shows them)" };
         let summary = match counted(notes, "note", "notes") {
             notes_text if self.with_codes && notes > 0 => format!("{serious}, and {notes_text}{hint}"),
             _ => serious.to_string(),
         };
-        Some(Listing::new(rows.collect(), empty).with_summary(summary))
+        Some(Listing::new(rows.collect(), "No problem found.").with_summary(summary))
     }
 
     fn command_line(&self, _: &World) -> Vec<String> {

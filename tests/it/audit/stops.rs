@@ -1,12 +1,14 @@
 //! What a shutdown does is no problem, what was wrong before it is one, and what else changed meanwhile counts.
 
 use super::audited;
+use crate::assessed::{alarms, assess_log};
 use crate::made::{T, broker, feature, partition, topic, voters};
 use crate::support::has_facts;
 use kraftlens::activity::Stop;
 use kraftlens::audit::{Audit, Parameters};
-use kraftlens::diagnosis::{Diagnosis, Situation};
+use kraftlens::diagnosis::Situation;
 use kraftlens::ids::{NodeId, Timestamp, Uuid};
+use kraftlens::plan::Assessment;
 use kraftlens::problem::Severity::{self, Error, Warning};
 use kraftlens::record::{RecordBuilder, record};
 
@@ -62,17 +64,20 @@ fn after(events: &[(i64, RecordBuilder)]) -> Audit {
     audited(&begin.chain(events.iter().cloned()).collect::<Vec<_>>(), &Parameters::default())
 }
 
+fn assess(audit: &Audit) -> Assessment {
+    assess_log(audit.state.image().log().clone())
+}
+
 /// The seconds of the last stop and whether all was in order, none when something was up; and what was wrong.
 type Told = (Option<(i64, bool)>, Vec<(Severity, &'static str)>);
 
 fn told(events: &[(i64, RecordBuilder)]) -> Told {
-    let diagnosis = Diagnosis::of(&after(events));
-    let stopped = match diagnosis.situation {
+    let answer = assess(&after(events));
+    let stopped = match answer.diagnosis.situation {
         Situation::Stopped { since, how, .. } => Some(((since.time.0 - 1_700_000_000_000) / 1000, how == Stop::Clean)),
         _ => None,
     };
-    let problems = diagnosis.problems.iter().map(|cause| (cause.problem.severity, cause.problem.code.as_str()));
-    (stopped, problems.collect())
+    (stopped, alarms(&answer))
 }
 
 /// Brokers 1 and 2 leave, one after the other.
@@ -151,7 +156,7 @@ fn what_is_set_during_a_stop_is_judged_as_it_is_set() {
     let late = image.topics().by_name("late").unwrap();
     assert_eq!(late.partition(0).unwrap().leader(), NodeId(2));
     assert!(image.cluster().brokers().values().all(|broker| !broker.fenced && !broker.in_controlled_shutdown));
-    assert!(Diagnosis::of(&audit).problems.is_empty());
+    assert_eq!(alarms(&assess(&audit)), []);
     // The state that the log ends with is as it was written.
     assert_eq!(audit.state.image().topics().sums().offline, 3);
     assert_eq!(audit.shutdown.unwrap().0.time, Timestamp(1_700_000_913_000));
@@ -162,8 +167,11 @@ fn a_broker_that_never_came_up_is_not_called_down_since() {
     let registers = |second| (second, up(4).set("Fenced", true));
     let later = |second| (second, feature("group.version", 1));
     let words = |events: &[(i64, RecordBuilder)]| {
-        let found = Diagnosis::of(&after(events)).problems;
-        found.first().map(|cause| (cause.problem.severity, cause.problem.summary.clone()))
+        assess(&after(events))
+            .diagnosis
+            .problems()
+            .next()
+            .map(|cause| (cause.problem.severity, cause.problem.summary.clone()))
     };
     let (severity, never) = words(&[registers(100), later(1000)]).unwrap();
     assert_eq!(severity, Warning);
@@ -206,7 +214,7 @@ fn features_of_confluent_server_are_no_problem() {
 #[test]
 fn voters_at_one_address_get_a_step_that_needs_no_leader() {
     let same = voters(&[(10, 10, "localhost"), (11, 11, "localhost"), (12, 12, "localhost")]);
-    let problem = Diagnosis::of(&after(&[(1, same)])).problems.remove(0).problem;
+    let problem = assess(&after(&[(1, same)])).diagnosis.causes.remove(0).problem;
     assert_eq!((problem.severity, problem.code.as_str()), (Error, "shared-endpoint"));
     assert!(problem.fixes.iter().any(|step| step.when == Some(kraftlens::problem::Fix::LEADERLESS)));
 }

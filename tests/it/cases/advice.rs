@@ -1,25 +1,21 @@
 //! What is advised: that it helps in this case, and names what it is about.
 
 use super::input;
-use crate::cli::{arg, kraftlens};
+use crate::cli::{self, arg, cluster_of, copy, items, kraftlens, start_order};
 use crate::support::{samples, walk};
-use kraftlens::problem::Fix;
 use serde_json::Value;
 use std::path::Path;
 
-/// All steps against the problems of a case, one a line.
+/// The plan of a case: each step with its command, one a line.
 fn steps(case: &str, properties: Option<&str>) -> String {
-    let file = properties.map(input);
-    let mut args = vec!["audit".to_owned(), arg(&input(case)).to_owned(), "--format".to_owned(), "json".to_owned()];
-    args.extend(file.iter().flat_map(|file| ["--server-properties".to_owned(), arg(file).to_owned()]));
-    let ran = kraftlens(args.iter().map(String::as_str));
-    let answer: Value = serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{case}: {e}: {}", ran.err));
-    let problems = answer["copies"][0]["problems"].as_array().unwrap();
-    let problems = problems.iter().filter(|problem| problem["severity"] != "info");
-    let steps = problems.flat_map(|problem| problem["fixes"].as_array().cloned().unwrap_or_default());
-    steps
-        .map(|step| format!("{} {}\n", step["action"].as_str().unwrap(), step["command"].as_str().unwrap_or("")))
-        .collect()
+    let (path, file) = (input(case), properties.map(input));
+    let mut args = vec!["audit", arg(&path)];
+    args.extend(file.iter().flat_map(|file| ["--server-properties", arg(file)]));
+    let line = |step: &Value| {
+        let argv = step["action"]["fix"]["command"]["argv"].as_array().into_iter().flatten();
+        [&step["text"]].into_iter().chain(argv).map(|word| word.as_str().unwrap()).collect::<Vec<_>>().join(" ") + "\n"
+    };
+    items(&cluster_of(&args)["plan"]["steps"]).iter().map(line).collect()
 }
 
 /// NB-02, NB-05: what is wrong with a file is not always mended in it.
@@ -60,7 +56,7 @@ fn commands_name_their_objects() {
         ("BR-41-elr-and-min-isr/after-both", "--entity-name 0 --delete-config min.insync.replicas"),
         ("BR-42-leaderless-partitions", "partition:orders-3"),
         ("BR-54-migration-left-a-broker", "--id 2"),
-        ("KF-07-values-that-brokers-ignore", "--entity-name 1 --delete-config log.retention.ms"),
+        ("KF-07-values-that-brokers-ignore", "--entity-name 1 --delete-config log.retention.ms,message.max.bytes"),
     ] {
         let steps = steps(case, None);
         assert!(steps.contains(named), "{case}: {steps}");
@@ -70,7 +66,6 @@ fn commands_name_their_objects() {
     }
 }
 
-/// BR-17: an audit is of one copy.
 #[test]
 fn the_commands_below_info_can_be_run() {
     for case in ["BR-17-two-histories", "BR-54-migration-left-a-broker"] {
@@ -101,17 +96,8 @@ fn the_next_place_counts_where_a_value_is_ignored() {
     assert_eq!(rows, right, "{}", ran.out);
 }
 
-/// Copies of a node below a directory.
-fn copy(from: &Path, to: &Path) {
-    for file in walk(from) {
-        let copy = to.join(file.strip_prefix(from).unwrap());
-        std::fs::create_dir_all(copy.parent().unwrap()).unwrap();
-        std::fs::copy(&file, &copy).unwrap();
-    }
-}
-
-fn compared(paths: &[&Path]) -> String {
-    kraftlens(["compare"].into_iter().chain(paths.iter().map(|path| arg(path)))).out
+fn compared(paths: &[&Path]) -> Value {
+    cluster_of(&["compare"].into_iter().chain(paths.iter().map(|path| arg(path))).collect::<Vec<_>>())
 }
 
 /// The voters of the dynamic sample are 3001 and 3002, and its broker has the whole log.
@@ -120,14 +106,14 @@ fn new_disks_stand_in_for_lost_voters() {
     let sample = samples().join("kafka-4.4.0-dynamic");
     let nodes = ["broker-1", "controller-3003", "controller-3001", "controller-3002"].map(|node| sample.join(node));
     let [broker, removed, one, two] = &nodes;
-    let directories = ["directory.id=JEXGHDFPRpeXXXnFhSEUpA", "directory.id=OaNRPWp4S6iBzoeC7Gtk0w"];
-    let lost = compared(&[broker, removed]);
-    assert!(directories.iter().all(|directory| lost.contains(directory)), "{lost}");
-    let here = compared(&[broker, one, two]);
-    assert!(!directories.iter().any(|directory| here.contains(directory)), "{here}");
+    let replaced = |paths: &[&Path]| -> Vec<Value> {
+        cli::steps(&compared(paths), "replace-voter").iter().map(|step| step["action"]["directoryId"].clone()).collect()
+    };
+    assert_eq!(replaced(&[broker, removed]), ["JEXGHDFPRpeXXXnFhSEUpA", "OaNRPWp4S6iBzoeC7Gtk0w"]);
+    assert!(replaced(&[broker, one, two]).is_empty());
 }
 
-/// One damaged voter of two has to start as it is. One of three copies the log again.
+/// Without one of two voters there is no leader to fetch from, so it needs a log first. One of three can wait for a leader.
 #[test]
 fn a_damaged_voter_that_is_needed_keeps_its_log() {
     let folder = tempfile::tempdir().unwrap();
@@ -142,12 +128,13 @@ fn a_damaged_voter_that_is_needed_keeps_its_log() {
         to
     };
     let two = samples().join("kafka-3.9.2-static");
-    let copies_again = |out: &str| out.contains(Fix::LED);
     let needed = compared(&[&two.join("controller-3001"), &damaged(&two.join("controller-3002"), "needed")]);
-    assert!(needed.contains("save a copy of") && !copies_again(&needed), "{needed}");
+    assert_eq!(start_order(&needed), [[3001, 3002]], "{needed}");
+    assert!(cli::steps(&needed, "edit").iter().all(|step| step["action"]["edit"]["kind"] == "copy-log"), "{needed}");
     let three = input("RF-11-last-election-on-one-node/stopped-in-turn");
     let spare = compared(&[&damaged(&three.join("n1"), "spare"), &three.join("n2"), &three.join("n3")]);
-    assert!(copies_again(&spare), "{spare}");
+    assert_eq!(start_order(&spare), [vec![2, 3], vec![1]], "{spare}");
+    assert!([needed, spare].iter().all(|cluster| cli::steps(cluster, "backup").len() == 1));
 }
 
 /// The copy of 3003 ends while broker 3 is going: nobody knows yet whether it comes back. That of 3001 has its return.
@@ -166,7 +153,7 @@ fn what_is_offline_at_the_end_is_in_the_first_line() {
 /// Kafka 4.3.1 has 13 segments and snapshots there that it was about to delete, and 4.4.0 has none.
 #[test]
 fn deleted_files_that_are_still_there_can_be_read() {
-    let all = |sample: &str| kraftlens(["info", arg(&samples().join(sample)), "--all"]).out;
+    let all = |sample: &str| kraftlens(["info", arg(&samples().join(sample)), "-v"]).out;
     let advice = " .deleted ";
     assert!(all("kafka-4.3.1-dynamic/controller-3001").contains(advice));
     assert!(!all("kafka-4.4.0-dynamic/controller-3001").contains(advice));

@@ -28,7 +28,7 @@ fn br_09_one_flipped_bit_costs_one_batch() {
         "{}",
         case.says("batches after it are applied")
     );
-    case.info_says(1, &["byte 432, offset 6"]);
+    case.info_shows_error(&["byte 432, offset 6"]);
     let ran = kraftlens(["records", arg(&input(&case.name))]);
     for line in ran.out.lines().filter(|l| has_all(l, &["nrders"])) {
         assert!(line.starts_with('?'), "{}", case.says("its records are marked as untrusted"));
@@ -48,7 +48,7 @@ fn br_10_zeros_at_the_end() {
         case.has_topics(&["audit", "orders", "payments", "refunds"]);
         let partitions = case.state.image().topics().partition_count();
         assert_eq!(partitions, 7, "{}", case.says("partitions"));
-        case.info_says(0, &[&format!("{bytes} zero bytes"), "byte 1332"]);
+        case.info_shows(&[&format!("{bytes} zero bytes"), "byte 1332"]);
     }
 }
 
@@ -70,7 +70,7 @@ fn br_10_a_batch_behind_zeros_is_offered_and_not_applied() {
     assert_eq!(offered.records, 2, "{}", case.says("its records"));
     case.as_of(16, 1, "2026-01-01T00:00:01.250Z");
     case.has_topics(&["audit", "orders", "payments", "refunds"]);
-    case.info_says(1, &["byte 5428"]);
+    case.info_shows_error(&["byte 5428"]);
 }
 
 #[test]
@@ -100,6 +100,6 @@ fn br_12_a_batch_that_is_cut() {
         assert!(cut.summary.contains("running node"), "{}", case.says("expected of a live copy"));
         case.as_of(11, 1, "2026-01-01T00:00:01Z");
         case.has_topics(&["audit", "orders", "payments"]);
-        case.info_says(0, &["byte 940"]);
+        case.info_shows(&["byte 940"]);
     }
 }

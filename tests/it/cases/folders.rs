@@ -1,7 +1,7 @@
 //! Which files make the state, and what else a directory may hold.
 
 use super::{Case, LOG, has_all, input};
-use crate::cli::{arg, kraftlens};
+use crate::cli::{arg, cluster_of, copy, kraftlens};
 use crate::support::walk;
 use kraftlens::ids::{Epoch, Offset};
 use kraftlens::log::FileKind;
@@ -39,7 +39,7 @@ fn br_01_control_records_are_content() {
     let controls: u64 = running.state.checkpoint_tally().control().map(|c| c.1.records).sum();
     assert_eq!(controls, 4, "{}", running.says("3 control records and the footer"));
     running.info_finds(&[]);
-    running.info_says(0, &["up to offset 273", "4.0-IV3 (25)"]);
+    running.info_shows(&["up to offset 273", "4.0-IV3 (25)"]);
 }
 
 #[test]
@@ -50,7 +50,7 @@ fn br_01_what_format_wrote_is_no_cluster_yet() {
     let time = formatted.log.checkpoint().unwrap().header_time().unwrap();
     let time = kraftlens::text::Rfc3339(time).to_string();
     assert_eq!(time, "2026-01-01T00:00:00Z", "{}", formatted.says("time of the header"));
-    formatted.info_says(0, &["never started", "bootstrap records"]);
+    formatted.info_shows(&["never started", "bootstrap records"]);
 }
 
 #[test]
@@ -105,12 +105,7 @@ fn refused(path: &str, is: &str) {
 fn br_04_looking_changes_nothing() {
     let folder = tempfile::tempdir().unwrap();
     let node = folder.path().join("node");
-    for from in walk(&input("BR-05-directory-as-one-state/node")) {
-        let below = from.strip_prefix(input("BR-05-directory-as-one-state/node")).unwrap();
-        let to = node.join(below);
-        std::fs::create_dir_all(to.parent().unwrap()).unwrap();
-        std::fs::copy(&from, &to).unwrap();
-    }
+    copy(&input("BR-05-directory-as-one-state/node"), &node);
     let wanted = kraftlens(["info", arg(&node)]);
     assert_eq!(wanted.status, 0, "BR-04: it opens");
     let lock = std::fs::File::create(node.join(".lock")).unwrap();
@@ -185,7 +180,7 @@ fn br_05_a_folder_is_one_state() {
         let cluster = case.field("/files/meta.properties", "clusterId");
         assert_eq!(cluster, "XuKV9HAAQNGKQ3zEPwcnPw", "{}", case.says("cluster"));
         case.info_finds(&[]);
-        case.info_says(0, &["up to offset 20, epoch 2", "older than the snapshot that is used"]);
+        case.info_shows(&["up to offset 20, epoch 2", "older than the snapshot that is used"]);
     }
 }
 
@@ -202,7 +197,7 @@ fn br_05_one_segment_alone_is_told_as_such() {
         case.finds(Severity::Warning, &[missing, (Code::UnknownTopic, meets)]);
         let words = format!("history before offset {base} is missing");
         assert!(case.found(Severity::Warning)[0].summary.contains(&words), "{}", case.says(&words));
-        case.info_says(0, &["metadata.version unknown"]);
+        case.info_shows(&["metadata.version unknown"]);
     }
 }
 
@@ -235,7 +230,7 @@ fn br_07_a_log_without_its_first_segments_is_whole() {
     assert_eq!(case.kafka("/image/producerIds/nextProducerId").trim(), "412000", "{}", case.says("producer id"));
     assert_eq!(case.field("/quorum/kraft.version", "level"), 0, "{}", case.says("kraft.version"));
     case.info_finds(&[]);
-    case.info_says(0, &["log offsets 57054787 to", "node 102"]);
+    case.info_shows(&["log offsets 57054787 to", "node 102"]);
 }
 
 #[test]
@@ -251,7 +246,7 @@ fn br_08_which_checkpoint_covers_the_start() {
         a.says("which topic is not known")
     );
     a.info_finds(&["state-before-unknown"]);
-    a.info_says(1, &["before offset 100", "metadata.version unknown"]);
+    a.info_shows_error(&["before offset 100", "metadata.version unknown"]);
 
     let b = Case::of("BR-08-log-starts-above-zero/b");
     b.finds(Severity::Error, &[(Code::StateBeforeUnknown, 100)]);
@@ -261,7 +256,7 @@ fn br_08_which_checkpoint_covers_the_start() {
     let kafka = b.found(Severity::Error)[0].kafka.as_deref().unwrap();
     assert!(has_all(kafka, &["ignores", "refuses to start"]), "{}", b.says("what Kafka does"));
     b.info_finds(&["state-before-unknown"]);
-    b.info_says(1, &[" 50 to 99 "]);
+    b.info_shows_error(&[" 50 to 99 "]);
 
     let c = Case::of("BR-08-log-starts-above-zero/c");
     c.is_clean();
@@ -272,17 +267,17 @@ fn br_08_which_checkpoint_covers_the_start() {
         assert_eq!(found, value, "{}", c.says(key));
     }
     c.info_finds(&[]);
-    c.info_says(0, &[]);
+    c.info_shows(&[]);
 
     let d = Case::of("BR-08-log-starts-above-zero/d");
     let ahead = d.only(Code::SnapshotAhead, Severity::Info);
     assert!(ahead.summary.contains("120 to 139"), "{}", d.says("only in the snapshot"));
     assert!(ahead.kafka.as_deref().unwrap().contains(" 140"), "{}", d.says("where Kafka begins again"));
-    assert_eq!(crate::cli::json_of(&["verify", arg(&input(&d.name))])["atStart"][0]["does"], "drops-log");
+    assert_eq!(cluster_of(&["verify", arg(&input(&d.name))])["nodes"][0]["atStart"][0]["effect"], "drops-log");
     let p = d.state.image().provenance();
     assert_eq!((p.offset, p.epoch), (Offset(139), Epoch(2)), "{}", d.says("state as of"));
     d.has_topics(&["late", "newest", "orders"]);
-    d.info_says(0, &["up to offset 139, epoch 2"]);
+    d.info_shows(&["up to offset 139, epoch 2"]);
 }
 
 #[test]
@@ -308,19 +303,5 @@ fn br_14_the_offsets_decide_inside_a_batch() {
     assert_eq!(quota.len(), 1, "{}", case.says("one quota"));
     let quota = case.field(&format!("/image/clientQuotas/user(alice)/{}", quota[0]), "value");
     assert_eq!(quota, 1024.0, "{}", case.says("quota of alice"));
-    case.info_says(1, &["snapshot-inside-batch"]);
-}
-
-/// The node as it is comes first, though its log is shorter than the one from before it was formatted again.
-#[test]
-fn rf_14_the_copy_to_keep_speaks_for_its_cluster() {
-    for (case, first, second) in [
-        ("RF-14-node-formatted-anew", "march", "january"),
-        ("RF-12-old-copy-beside-its-successors/one-left-behind", "n1", "n3"),
-    ] {
-        let ran = kraftlens(["info", arg(&input(case))]);
-        let row = |name: &str| ran.out.lines().position(|line| line.trim_start().starts_with(&format!("{name} ")));
-        let (first, second) = (row(first), row(second));
-        assert!(first.is_some() && first < second, "{case}: {}", ran.out);
-    }
+    case.info_shows_error(&["snapshot-inside-batch"]);
 }

@@ -21,7 +21,7 @@ fn br_52_a_migration_that_waits() {
     }
     let present = case.field("/image/cluster/controllers/8", "incarnationId");
     assert_eq!(present, "ZfLNDob-RK-qktRzAqZMDA", "{}", case.says("the second incarnation of 8"));
-    case.info_says(0, &["migration state PRE_MIGRATION (2), since offset 4", "none registered"]);
+    case.info_shows(&["migration state PRE_MIGRATION (2), since offset 4", "none registered"]);
 }
 
 #[test]
@@ -41,5 +41,5 @@ fn br_54_a_migration_that_left_a_broker() {
         let ids = case.field("/image/topics/byName/orders/0", list);
         assert!(ids.as_array().unwrap().contains(&2.into()), "{}", case.says(list));
     }
-    case.info_says(0, &["POST_MIGRATION (3), since offset 12, 2026-01-01 00:00:02 UTC"]);
+    case.info_shows(&["POST_MIGRATION (3), since offset 12, 2026-01-01 00:00:02 UTC"]);
 }

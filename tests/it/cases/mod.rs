@@ -14,8 +14,7 @@ mod state;
 mod transactions;
 mod versions;
 
-use crate::cli::{Ran, arg, json_of, kraftlens};
-use crate::support::project;
+use crate::cli::{arg, case as input, cluster_of, kraftlens};
 use kraftlens::image::State;
 use kraftlens::log::{Log, Options};
 use kraftlens::model::Derived;
@@ -23,16 +22,10 @@ use kraftlens::problem::{Code, Problem, Severity};
 use kraftlens::text::Rfc3339;
 use kraftlens::tree::{Node, Secrets, Tree};
 use serde_json::Value;
-use std::path::PathBuf;
 use std::sync::Arc;
 
 /// The metadata directory of a case.
 const LOG: &str = "__cluster_metadata-0";
-
-/// The path of an input.
-fn input(below: &str) -> PathBuf {
-    project().join("tests/cases").join(below)
-}
 
 /// An input with what is read from it.
 struct Case {
@@ -150,30 +143,29 @@ impl Case {
         &all[0]
     }
 
-    /// What `info --all` prints, with its exit status.
-    fn info(&self) -> Ran {
-        kraftlens(["info", "--all", arg(&input(&self.name))])
-    }
-
     /// That `info` finds exactly these problems in a complete state.
     #[track_caller]
     fn info_finds(&self, codes: &[&str]) {
-        let copy = &json_of(&["info", arg(&input(&self.name))])["copies"][0];
-        let found: Vec<_> = copy["problems"].as_array().unwrap().iter().map(|p| p["code"].as_str().unwrap()).collect();
-        assert_eq!(found, codes, "{}", self.name);
-        assert!(copy["incomplete"].is_null(), "{}", self.name);
+        let cluster = cluster_of(&["info", arg(&input(&self.name))]);
+        assert_eq!(crate::cli::codes(&cluster), codes, "{}", self.name);
+        assert!(cluster["nodes"][0]["incomplete"].is_null(), "{}", self.name);
     }
 
-    /// That `info` ends with a status and tells these things.
+    /// That `info -v` answers, and shows these facts.
     #[track_caller]
-    fn info_says(&self, status: i32, words: &[&str]) {
-        let ran = self.info();
-        assert_eq!(ran.status, status, "{}: status of info: {}", self.name, ran.out);
-        // Lines are wrapped for the screen.
-        let told = ran.out.split_whitespace().collect::<Vec<_>>().join(" ");
-        for word in words {
-            assert!(told.contains(word), "{}: info says {word:?}:\n{}", self.name, ran.out);
-        }
+    fn info_shows(&self, facts: &[&str]) {
+        let ran = kraftlens(["info", "-v", arg(&input(&self.name))]);
+        assert_eq!(ran.status, 0, "{}: {}", self.name, ran.err);
+        let text = ran.out.split_whitespace().collect::<Vec<_>>().join(" ");
+        let missing: Vec<_> = facts.iter().filter(|fact| !text.contains(**fact)).collect();
+        assert!(missing.is_empty(), "{}: {missing:?} not in:\n{}", self.name, ran.out);
+    }
+
+    /// The same, and that it finds an error.
+    #[track_caller]
+    fn info_shows_error(&self, facts: &[&str]) {
+        self.info_shows(facts);
+        assert_eq!(kraftlens(["info", "--fail-on=error", arg(&input(&self.name))]).status, 1, "{}", self.name);
     }
 
     /// Positions of the file of all batches, and whether each is trusted.

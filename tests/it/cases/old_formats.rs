@@ -25,7 +25,7 @@ fn br_21_a_log_of_3_0_has_no_level() {
     assert!(text.contains("directories=[AAAAAAAAAAAAAAAAAAAAAA]"), "{}", case.says("MIGRATING: its id"));
     let producer = case.kafka("/image/producerIds/nextProducerId");
     assert_eq!(producer.trim(), "1000", "{}", case.says("next producer id"));
-    case.info_says(0, &["metadata.version not recorded: Kafka 3.x assumes 3.0-IV1", "controller of 4.x stops"]);
+    case.info_shows(&["metadata.version not recorded: Kafka 3.x assumes 3.0-IV1", "controller of 4.x stops"]);
 }
 
 #[test]
@@ -71,5 +71,5 @@ fn br_21_records_that_were_withdrawn() {
     let level = case.field("/image/features/metadataVersion", "level");
     assert_eq!(level, Value::Null, "{}", case.says("no level 1 as if it were sound"));
     case.has_topics(&["audit", "orders"]);
-    case.info_says(0, &["metadata.version unknown"]);
+    case.info_shows(&["metadata.version unknown"]);
 }

@@ -62,7 +62,7 @@ fn br_25_controllers_that_left_are_still_registered() {
     assert_eq!(voters, json!([90, 91, 92]), "{}", case.says("voters by quorum-state"));
     assert_eq!(case.field("/image/features/metadataVersion", "level"), 19, "{}", case.says("level"));
     assert_eq!(case.field("/quorum/kraft.version", "level"), 0, "{}", case.says("kraft.version"));
-    case.info_says(0, &["static (kraft.version 0)", "90, 91 and 92", "3.0-IV1 to 3.7-IV4 (1-19)"]);
+    case.info_shows(&["static (kraft.version 0)", "90, 91 and 92", "3.0-IV1 to 3.7-IV4 (1-19)"]);
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn br_27_fenced_brokers() {
             assert_eq!(p[key], value, "{}", case.says(key));
         }
     }
-    case.info_says(0, &["1002 and 1003: fenced", "0 offline, 2 under-replicated"]);
+    case.info_shows(&["1002 and 1003: fenced", "0 offline, 2 under-replicated"]);
 }
 
 #[test]
@@ -107,7 +107,7 @@ fn br_32_a_dynamic_quorum() {
     let own = case.field("/files/meta.properties", "directoryId");
     assert_eq!(own, directories[0], "{}", case.says("this disk is voter 1's"));
     assert_eq!(case.field("/files/quorum-state", "dataVersion"), 1, "{}", case.says("quorum-state"));
-    case.info_says(0, &["dynamic (kraft.version 1)", directories[1], directories[2]]);
+    case.info_shows(&["dynamic (kraft.version 1)", directories[1], directories[2]]);
 }
 
 #[test]
@@ -122,7 +122,7 @@ fn br_32_a_static_quorum() {
     let leader = case.fields("/quorum/epoch-leaders/1");
     assert_eq!(leader["voters"], json!([1, 2, 3]), "{}", case.says("voters by the leader change"));
     assert_eq!(leader["originOffset"], 0, "{}", case.says("leader change"));
-    case.info_says(0, &["static (kraft.version 0)", "1, 2 and 3"]);
+    case.info_shows(&["static (kraft.version 0)", "1, 2 and 3"]);
 }
 
 #[test]
@@ -146,7 +146,7 @@ fn br_38_what_the_disk_with_the_log_says_of_itself() {
         assert_eq!(broker["originOffset"], offset, "{}", case.says("registered at"));
     }
     // Disks without a log are named, and what holds the log is found from above.
-    let ran = kraftlens(["info", "--all", arg(&input("BR-38-identity-mismatch/node-1001"))]);
+    let ran = kraftlens(["info", "-v", "--fail-on=error", arg(&input("BR-38-identity-mismatch/node-1001"))]);
     assert_eq!(ran.status, 1, "{}", case.says("from the node's folder"));
     assert!(ran.out.contains("LlXnk0FXT5CWQ-AJF7_A0A"), "{}", case.says("its directory"));
 }

@@ -22,7 +22,7 @@ fn br_16_a_change_with_another_epoch_than_the_registered_one() {
     assert!(conflict.kafka.as_deref().unwrap().contains("controller stops"), "{}", case.says("Kafka"));
     broker_3_stands(&case, 9_914_910);
     case.has_topics(&["orders"]);
-    case.info_says(1, &["9915562", "9914910"]);
+    case.info_shows_error(&["9915562", "9914910"]);
 }
 
 #[test]
@@ -37,7 +37,7 @@ fn br_16_fence_and_unfence_with_wrong_epochs() {
     }
     broker_3_stands(&case, 3);
     case.has_topics(&["orders"]);
-    case.info_says(1, &[]);
+    case.info_shows_error(&[]);
 }
 
 fn broker_3_stands(case: &Case, epoch: i64) {
@@ -56,7 +56,7 @@ fn br_16_a_broker_that_never_registered() {
     }
     case.has("/image/cluster/brokers", &["1", "3"], "brokers 1 and 3 are untouched");
     case.has_topics(&["orders"]);
-    case.info_says(1, &[]);
+    case.info_shows_error(&[]);
 }
 
 #[test]
@@ -76,7 +76,7 @@ fn br_24_record_types_of_a_fork() {
     let raw = case.field("/problems/0", "value");
     assert!(raw.as_str().unwrap().starts_with("016500"), "{}", case.says("raw bytes of type 101"));
     case.has_topics(&["orders"]);
-    case.info_says(0, &[]);
+    case.info_shows(&[]);
     let folder = input(&case.name);
     let ran = kraftlens(["cat", arg(&folder), "/problems/3"]);
     assert_eq!(ran.status, 0, "{}", case.says("status of cat"));
@@ -96,7 +96,7 @@ fn br_30_registrations_that_take_turns() {
     assert_eq!(broker["incarnationId"], "MibSLyPhS_CR6QT1OnBhCw", "{}", case.says("incarnation"));
     assert_eq!(broker["endpoints"]["PLAINTEXT"]["host"], "broker-1a.example", "{}", case.says("host"));
     case.as_of(207, 1, "2026-01-01T00:21:00Z");
-    case.info_says(0, &["up to offset 207"]);
+    case.info_shows(&["up to offset 207"]);
 }
 
 #[test]
@@ -131,7 +131,7 @@ fn br_46_every_record_type_is_known() {
     case.has("/image/delegationToken", &["tok-1"], "tok-2 is gone");
     let state = case.field("/transactions/1", "state");
     assert_eq!(state, "aborted", "{}", case.says("topic never was in an aborted transaction"));
-    case.info_says(0, &["ZooKeeper migration state"]);
+    case.info_shows(&["ZooKeeper migration state"]);
 }
 
 #[test]
@@ -154,7 +154,7 @@ fn br_50_a_quiet_log_is_mostly_no_op() {
     let real = |line: &&str| ["topic audit", "config "].iter().any(|w| line.contains(w));
     assert_eq!(ran.out.lines().filter(real).count(), 3, "{}", case.says("three real records"));
     case.info_finds(&[]);
-    case.info_says(0, &["NoOpRecord"]);
+    case.info_shows(&["NoOpRecord"]);
 }
 
 fn tally(case: &Case, api_key: i16) -> TypeTally {
@@ -172,17 +172,11 @@ fn br_24_batches_beyond_the_limits_are_named() {
     }
     let mut bytes = Vec::new();
     batch.write(&mut bytes);
-    let length = bytes.len();
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join(segment_name(Offset(0))), bytes).unwrap();
-    let ran = kraftlens(["info", "--all", arg(folder.path())]);
+    let ran = kraftlens(["info", "-v", arg(folder.path())]);
     assert_eq!(ran.status, 0, "BR-24: a large batch is sound");
     let told = ran.out.split_whitespace().collect::<Vec<_>>().join(" ");
     let words = [" 0 to 17445 ", "byte 0", "17,446 records", "10,000"];
     assert!(has_all(&told, &words), "BR-24: it is named: {}", ran.out);
-    let ran = kraftlens(["info", arg(folder.path()), "--format", "json"]);
-    let json: serde_json::Value = serde_json::from_str(&ran.out).unwrap();
-    let top = &json["copies"][0]["largestBatches"][0];
-    assert_eq!(top["records"], 17_446, "BR-24: count: {json}");
-    assert_eq!(top["bytes"], length, "BR-24: size");
 }

@@ -23,7 +23,7 @@ fn br_46_acls_by_id() {
     }
     let host = case.field(&format!("/image/acls/byId/{bob}"), "host");
     assert_eq!(host, "10.1.2.3", "{}", case.says("host of the deny"));
-    case.info_says(0, &["2 ACLs"]);
+    case.info_shows(&["2 ACLs"]);
 }
 
 #[test]

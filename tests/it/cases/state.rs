@@ -27,7 +27,7 @@ fn br_17_one_name_with_two_ids() {
     }
     let named = case.fields("/image/topics/byName/__consumer_offsets");
     assert_eq!(named["id"], b, "{}", case.says("the name leads to the last"));
-    case.info_says(1, &[a, b]);
+    case.info_shows_error(&[a, b]);
 }
 
 #[test]
@@ -67,7 +67,7 @@ fn br_39_reserved_directory_ids() {
     assert_eq!(p["directories"], json!([migrating, migrating, migrating, migrating]), "{}", a.says("all MIGRATING"));
     assert_eq!(p["addingReplicas"], json!([3, 4]), "{}", a.says("adding"));
     a.info_finds(&[]);
-    a.info_says(0, &["1 being reassigned"]);
+    a.info_shows(&["1 being reassigned"]);
 
     let b = Case::of("BR-39-reserved-directory-ids/b-level-19");
     b.is_clean();
@@ -87,7 +87,7 @@ fn br_39_reserved_directory_ids() {
     assert_eq!(c.field("/image/topics/byName/orders", "partitions"), 0, "{}", c.says("orders-0 is not in"));
     let kept = c.field("/image/topics/byName/audit/0", "replicas");
     assert_eq!(kept, json!([1, 2]), "{}", c.says("audit-0 stays"));
-    c.info_says(1, &[]);
+    c.info_shows_error(&[]);
 }
 
 #[test]
@@ -113,7 +113,7 @@ fn br_41_clearing_elr() {
         };
         assert_eq!(value("a"), (1, ConfigSource::Broker), "{}", case.says("a-0: its leader's own"));
         assert_eq!(value("b"), (2, ConfigSource::ClusterDefault), "{}", case.says("b-0: the default"));
-        case.info_says(0, &["1 under min ISR", "the leading broker's dynamic config"]);
+        case.info_shows(&["1 under min ISR", "the leading broker's dynamic config"]);
     }
 }
 
@@ -138,7 +138,7 @@ fn br_42_partitions_without_a_leader() {
         assert_eq!(fenced, [1, 2, 4].contains(&id), "{}", case.says(&format!("broker {id}")));
     }
     case.info_finds(&["broker-down", "offline-partition", "recovering-partition"]);
-    case.info_says(0, &["Brokers 1, 2 and 4", "3 offline", "1, 2 and 4: fenced"]);
+    case.info_shows(&["Brokers 1, 2 and 4", "3 offline", "1, 2 and 4: fenced"]);
 }
 
 #[test]
@@ -169,7 +169,7 @@ fn br_43_static_default_and_override() {
     let own = case.fields("/image/configs/BROKER:2/num.io.threads");
     assert_eq!(own["value"], "6", "{}", case.says("override of broker 2"));
     assert_eq!(own["afterSnapshot"], false, "{}", case.says("in the snapshot"));
-    case.info_says(0, &["1 and 2: reported static configs", "3: reported no static configs"]);
+    case.info_shows(&["1 and 2: reported static configs", "3: reported no static configs"]);
 }
 
 #[test]
@@ -195,7 +195,7 @@ fn br_45_default_quotas_are_three_things() {
     .map(|(entity, quotas)| (entity.to_owned(), quotas));
     wanted.sort();
     assert_eq!(found, wanted, "{}", case.says("seven quotas, each once, bob's gone"));
-    case.info_says(0, &["7 quotas"]);
+    case.info_shows(&["7 quotas"]);
 }
 
 #[test]
@@ -225,5 +225,5 @@ fn br_47_a_cluster_with_almost_nothing() {
         assert_eq!(case.tree().find(path).len(), 1, "{}", case.says(&format!("{path} opens")));
     }
     case.info_finds(&[]);
-    case.info_says(0, &["topics none"]);
+    case.info_shows(&["topics none"]);
 }

@@ -14,7 +14,7 @@ fn br_23_an_ended_transaction_applies() {
     case.has_topics(&["audit", "before", "orders", "payments"]);
     case.has("/transactions", &["0", "1"], "the first transaction of every log, and this one");
     case.info_finds(&[]);
-    case.info_says(0, &["2 committed"]);
+    case.info_shows(&["2 committed"]);
 }
 
 #[test]
@@ -29,7 +29,7 @@ fn br_23_an_aborted_transaction_never_applies_and_is_listed() {
     assert_eq!(aborted["records"], 3, "{}", case.says("records"));
     assert_eq!(aborted["originOffset"], 7, "{}", case.says("where it begins"));
     case.info_finds(&[]);
-    case.info_says(0, &["1 aborted"]);
+    case.info_shows(&["1 aborted"]);
 }
 
 #[test]
@@ -44,7 +44,7 @@ fn br_23_an_open_transaction_is_pending() {
     assert_eq!(open["state"], "open", "{}", case.says("state"));
     assert_eq!(open["records"], 3, "{}", case.says("pending records"));
     assert_eq!(open["originOffset"], 7, "{}", case.says("where it begins"));
-    case.info_says(0, &["up to offset 6", "3 records pending"]);
+    case.info_shows(&["up to offset 6", "3 records pending"]);
 }
 
 #[test]
@@ -55,7 +55,7 @@ fn br_23_a_begin_inside_a_transaction() {
     let other = begin.other.as_ref().unwrap().0.offset.unwrap().0;
     assert_eq!(other, 7, "{}", case.says("the transaction that is open"));
     case.has_topics(&["audit", "before", "late", "orders", "payments"]);
-    case.info_says(1, &[]);
+    case.info_shows_error(&[]);
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn br_23_an_end_without_a_begin() {
     case.only(Code::BadTransaction, Severity::Error);
     case.finds(Severity::Error, &[(Code::BadTransaction, 10)]);
     case.has_topics(&["audit", "before", "orders", "payments"]);
-    case.info_says(1, &[]);
+    case.info_shows_error(&[]);
 }
 
 #[test]
@@ -75,5 +75,5 @@ fn br_23_records_after_an_abort_in_one_batch() {
     let returns = case.only(Code::AbortedTransactionReturns, Severity::Warning);
     let kafka = returns.kafka.as_deref().unwrap();
     assert!(kafka.contains("apply"), "{}", case.says("how Kafka's image differs"));
-    case.info_says(0, &[]);
+    case.info_shows(&[]);
 }

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 const FOLDER: &str = "copy.dir";
 const ARCHIVES: [&str; 5] = ["copy.tar", "copy.tgz", "copy.tar.zst", "copy.zip", "kept.zip"];
 
-pub(super) fn tar_of(folder: &Path, out: impl std::io::Write) {
+pub(crate) fn tar_of(folder: &Path, out: impl std::io::Write) {
     let mut tar = tar::Builder::new(out);
     tar.append_dir_all(".", folder).unwrap();
     tar.finish().unwrap();

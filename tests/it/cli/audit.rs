@@ -1,6 +1,6 @@
 //! `audit` as it is run: what is wanted of it, what was accepted, its formats and its status.
 
-use super::{Ran, arg, kraftlens};
+use super::{Ran, arg, cluster_of, codes, items, kraftlens, problems};
 use crate::support::project;
 use kraftlens::audit::RULES;
 use kraftlens::problem::Code;
@@ -20,11 +20,6 @@ fn audit(more: &[&str]) -> Ran {
 
 fn json(ran: &Ran) -> Value {
     serde_json::from_str(&ran.out).unwrap()
-}
-
-fn codes(answer: &Value) -> Vec<&str> {
-    let problems = answer["copies"][0]["problems"].as_array().unwrap();
-    problems.iter().map(|f| f["code"].as_str().unwrap()).collect()
 }
 
 #[test]
@@ -81,11 +76,11 @@ fn a_baseline_replaces_nothing_but_a_baseline() {
 fn what_a_baseline_accepts_is_not_told_again() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("accepted.json");
-    let (file, before) = (arg(&file), audit(&["--format", "json"]));
-    assert_eq!(audit(&["--write-baseline", file, "--rule", "offline-partition"]).status, 1);
-    let after = audit(&["--baseline", file, "--format", "json"]);
-    let (before, after) = (json(&before), json(&after));
-    assert_eq!(after["copies"][0]["accepted"], 2);
+    let (file, case) = (arg(&file), case());
+    assert_eq!(audit(&["--write-baseline", file, "--ignore", "broker-down,recovering-partition"]).status, 1);
+    let accepting = || cluster_of(&["audit", arg(&case), "--baseline", file]);
+    let (before, after) = (cluster_of(&["audit", arg(&case)]), accepting());
+    assert_eq!(after["accepted"], 2);
     let mut left = codes(&before);
     left.retain(|code| *code != "offline-partition");
     assert_eq!(codes(&after), left);
@@ -93,9 +88,8 @@ fn what_a_baseline_accepts_is_not_told_again() {
     // It is no longer accepted.
     let text = std::fs::read_to_string(file).unwrap();
     std::fs::write(file, text.replace("orders/1", "orders/7")).unwrap();
-    let after = json(&audit(&["--baseline", file, "--format", "json"]));
-    let all = after["copies"][0]["problems"].as_array().unwrap();
-    let offline = all.iter().find(|problem| problem["code"] == "offline-partition").unwrap();
+    let after = accepting();
+    let offline = problems(&after).into_iter().find(|problem| problem["code"] == "offline-partition").unwrap();
     assert_eq!(offline["evidence"]["objects"][0]["object"], "orders-1");
 
     std::fs::write(file, "{}").unwrap();
@@ -144,9 +138,10 @@ fn sarif_names_rules_results_and_places() {
 fn junit_has_a_case_for_each_rule() {
     let ran = audit(&["--format", "junit", "--rule", "offline-partition,lost-directory"]);
     assert!(ran.out.starts_with("<?xml"), "{}", ran.out);
-    assert!(ran.out.contains("tests=\"2\" failures=\"1\""), "{}", ran.out);
-    assert_eq!(ran.out.matches("<testcase ").count(), 2, "{}", ran.out);
-    assert_eq!(ran.out.matches("<failure ").count(), 1, "{}", ran.out);
+    // The third is broker-down, which is why a partition is offline.
+    assert!(ran.out.contains("tests=\"3\" failures=\"2\""), "{}", ran.out);
+    assert_eq!(ran.out.matches("<testcase ").count(), 3, "{}", ran.out);
+    assert_eq!(ran.out.matches("<failure ").count(), 2, "{}", ran.out);
 }
 
 /// What is there is read first, to see that it is a baseline; /dev/full has no end.
@@ -188,13 +183,8 @@ fn every_problem_is_explained() {
 fn damage_of_the_newest_checkpoint_is_told_though_the_log_leads_there_without_it() {
     let dir = tempfile::tempdir().unwrap();
     let from = project().join("tests/cases/BR-05-directory-as-one-state/node");
-    std::fs::copy(from.join("meta.properties"), dir.path().join("meta.properties")).unwrap();
+    super::copy(&from, dir.path());
     let folder = dir.path().join("__cluster_metadata-0");
-    std::fs::create_dir(&folder).unwrap();
-    for file in std::fs::read_dir(from.join("__cluster_metadata-0")).unwrap() {
-        let file = file.unwrap();
-        std::fs::copy(file.path(), folder.join(file.file_name())).unwrap();
-    }
     let newest = folder.join("00000000000000000016-0000000002.checkpoint");
     let whole = std::fs::read(&newest).unwrap();
     let mut flipped = whole.clone();
@@ -206,8 +196,7 @@ fn damage_of_the_newest_checkpoint_is_told_though_the_log_leads_there_without_it
         assert!(ran.out.contains(code), "{code}: {}", ran.out);
         let ran = kraftlens(["audit", arg(dir.path()), "--ignore", code, "--strict"]);
         assert_eq!(ran.status, 2, "{code}: {}", ran.out);
-        let ran = kraftlens(["disks", arg(dir.path())]);
-        assert!(ran.err.contains(code), "{code}: {}", ran.err);
+        assert_eq!(codes(&cluster_of(&["verify", arg(dir.path())])), [code]);
     }
 }
 
@@ -215,16 +204,12 @@ fn damage_of_the_newest_checkpoint_is_told_though_the_log_leads_there_without_it
 #[test]
 fn what_may_be_older_than_the_log_is_a_remark() {
     let begins_late = project().join("tests/cases/BR-08-log-starts-above-zero/a");
-    let ran = kraftlens(["audit", arg(&begins_late), "--format", "json"]);
-    let answer = json(&ran);
-    let problems = answer["copies"][0]["problems"].as_array().unwrap();
-    let told: Vec<_> =
-        problems.iter().map(|f| (f["code"].as_str().unwrap(), f["severity"].as_str().unwrap())).collect();
-    assert_eq!(
-        told,
-        [("state-before-unknown", "error"), ("unknown-topic", "warning"), ("unregistered-broker", "info"),]
-    );
-    assert!(!ran.out.contains("reassign"), "{}", ran.out);
+    let cluster = cluster_of(&["audit", arg(&begins_late)]);
+    let [missing, note] = items(&cluster["problems"]) else { panic!("{cluster}") };
+    assert_eq!(codes(&cluster), ["state-before-unknown"]);
+    assert_eq!(missing["symptoms"][0]["code"], "unknown-topic");
+    assert!(note["problem"]["code"] == "unregistered-broker" && note["problem"]["severity"] == "info", "{note}");
+    assert!(!cluster.to_string().contains("reassign"), "{cluster}");
 }
 
 #[test]
@@ -232,12 +217,24 @@ fn a_log_without_a_record_is_a_remark_and_has_no_time() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("00000000000000000000.log"), "").unwrap();
     for command in ["audit", "verify"] {
-        let all: &[&str] = if command == "audit" { &["--all"] } else { &[] };
-        let ran = kraftlens([&[command, arg(folder.path())], all].concat());
+        let ran = kraftlens([command, arg(folder.path()), "-v"]);
         assert_eq!(ran.status, 0, "{}", ran.out);
         assert!(ran.out.contains("empty-log"), "{}", ran.out);
         assert!(!ran.out.contains("1969"), "{}", ran.out);
     }
-    let ran = kraftlens(["audit", arg(folder.path()), "--format", "json"]);
-    assert_eq!(json(&ran)["copies"][0]["time"], Value::Null);
+    assert_eq!(cluster_of(&["audit", arg(folder.path())])["nodes"][0].get("time"), Some(&Value::Null));
+}
+
+#[test]
+fn list_problems_has_the_rows_of_the_audit() {
+    for name in ["BR-42-leaderless-partitions", "BR-09-checksum-fault", "NB-12-an-empty-disk-beside-a-lagging-one"] {
+        let path = project().join("tests/cases").join(name);
+        let codes = |args: &[&str]| -> std::collections::BTreeSet<String> {
+            let rows = kraftlens([args, &[arg(&path), "-o", "jsonl"]].concat()).out;
+            let code = |row| serde_json::from_str::<serde_json::Value>(row).unwrap()["code"].to_string();
+            rows.lines().map(code).collect()
+        };
+        let audited = codes(&["audit"]);
+        assert!(!audited.is_empty() && codes(&["list", "problems"]).is_superset(&audited), "{name}");
+    }
 }

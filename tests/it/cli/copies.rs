@@ -1,26 +1,9 @@
 //! Several copies below one path: what is read of them, what they are to each other, and what to do.
 
-use super::{Ran, arg, kraftlens};
-use crate::support::{project, samples, walk};
-use serde_json::Value;
-use std::path::{Path, PathBuf};
-
-fn case(name: &str) -> PathBuf {
-    project().join("tests/cases").join(name)
-}
-
-fn json(ran: &Ran) -> Value {
-    serde_json::from_str(&ran.out).unwrap_or_else(|error| panic!("{error}: {}{}", ran.out, ran.err))
-}
-
-/// Copies a directory, so that it has another real path.
-fn copy(from: &Path, to: &Path) {
-    for file in walk(from) {
-        let new = to.join(file.strip_prefix(from).unwrap());
-        std::fs::create_dir_all(new.parent().unwrap()).unwrap();
-        std::fs::copy(&file, &new).unwrap();
-    }
-}
+use super::{arg, case, cluster_of, codes, copy, items, json_of, kraftlens, problems, start_order, steps};
+use crate::support::samples;
+use serde_json::{Value, json};
+use std::path::Path;
 
 /// A log directory with the log of another one, and an identity of its own.
 fn node(from: &Path, to: &Path, node: i32, directory: &str) {
@@ -83,13 +66,14 @@ fn copies_that_disagree_are_shown_to_choose_from() {
 #[test]
 fn a_cluster_is_judged_by_all_its_copies() {
     let path = case("NB-12-an-empty-disk-beside-a-lagging-one");
-    for command in ["audit", "info"] {
-        let answer = json(&kraftlens([command, arg(&path), "-o", "json"]));
-        let cluster = &answer["comparison"]["clusters"][0];
-        assert_eq!((&cluster["severity"], &cluster["atStake"]["from"]), (&"error".into(), &640.into()), "{command}");
+    for command in ["info", "audit", "verify", "compare"] {
+        let cluster = cluster_of(&[command, arg(&path)]);
+        let [problem] = problems(&cluster)[..] else { panic!("{cluster}") };
+        assert!(problem["code"] == "records-at-risk" && problem["lostFrom"] == 640 && problem["lostTo"] == 899);
+        assert_eq!(start_order(&cluster), [vec![1, 2], vec![3]], "{command}");
         let failed = kraftlens([command, arg(&path), "--fail-on", "error"]);
         assert_eq!(failed.status, 1, "{command}: {}", failed.out);
-        assert!(failed.out.contains("offsets 640 to 899"), "{command}: {}", failed.out);
+        assert!(failed.out.contains("640 to 899"), "{command}: {}", failed.out);
     }
     // A copy that ends earlier says nothing of the cluster as it is: broker 2 was down then.
     let folder = tempfile::tempdir().unwrap();
@@ -111,8 +95,8 @@ fn no_copy_goes_unjudged_behind_many() {
     assert_eq!(ran.status, 1, "{}", ran.out);
     let first = ran.out.lines().next().unwrap();
     assert!(first.contains("2 clusters") && first.contains("c30"), "{first}");
-    let answer = json(&kraftlens(["info", arg(folder.path()), "-o", "json"]));
-    assert!(answer["copies"].as_array().unwrap().iter().all(|copy| copy["audited"] == true));
+    let answer = json_of(&["info", arg(folder.path())]);
+    assert_eq!(items(&answer["clusters"]).iter().map(|cluster| items(&cluster["nodes"]).len()).sum::<usize>(), 21);
 }
 
 #[cfg(unix)]
@@ -125,8 +109,8 @@ fn a_directory_counts_once_by_whatever_name() {
     symlink(path.join("kafka"), path.join("current")).unwrap();
     symlink(path, path.join("kafka/loop")).unwrap();
     symlink(path, path.join("loop")).unwrap();
-    let answer = json(&kraftlens(["info", arg(path), "-o", "json"]));
-    let copies = answer["copies"].as_array().unwrap();
+    let cluster = cluster_of(&["info", arg(path)]);
+    let copies = items(&cluster["nodes"]);
     assert_eq!(copies.len(), 1, "{copies:?}");
     assert!(copies[0]["path"].as_str().unwrap().ends_with("kafka/__cluster_metadata-0"));
     let (one, other) = (path.join("kafka"), path.join("current"));
@@ -152,15 +136,6 @@ fn an_answer_is_the_same_in_every_order() {
     }
 }
 
-/// What is advised, in one text.
-fn steps(folder: &Path) -> (Value, String) {
-    let answer = json(&kraftlens(["compare", arg(folder), "-o", "json"]));
-    let cluster = answer["clusters"][0].clone();
-    let steps = cluster["steps"].as_array().unwrap().iter().map(|step| step["action"].as_str().unwrap());
-    let text = steps.collect::<Vec<_>>().join("\n");
-    (cluster, text)
-}
-
 /// The voters of BR-32, and their disks.
 const DISKS: [&str; 3] = ["pwCWj9KqQ1CAoT9D8-Vljg", "GqcoogSoSzCcX2Da49Wxmw", "wS_S5kcDTxSOH_wJ8OE27Q"];
 
@@ -171,10 +146,12 @@ fn lost_voters_are_replaced_by_copies_of_what_is_left() {
     let folder = tempfile::tempdir().unwrap();
     node(&from, &folder.path().join("a"), 21, "9pdhK8_9R9KrO5bCDxGHiQ");
     node(&from, &folder.path().join("b"), 22, "DtBkuyoGR9q7-5R7re3L_w");
-    let (cluster, steps) = steps(folder.path());
-    assert_eq!((&cluster["election"]["here"], &cluster["election"]["needed"]), (&Value::Array(vec![]), &2.into()));
-    for (id, disk) in (1..=2).zip(DISKS) {
-        assert!(steps.contains(&format!("node.id={id} and directory.id={disk}")), "{steps}");
+    let cluster = cluster_of(&["compare", arg(folder.path())]);
+    let replaced = steps(&cluster, "replace-voter");
+    assert_eq!(replaced.len(), 2, "{cluster}");
+    for ((id, disk), step) in (1..).zip(DISKS).zip(replaced) {
+        assert!(step["action"]["voter"] == id && step["action"]["directoryId"] == disk, "{step}");
+        assert_eq!(step["onlyIf"], json!({"kind": "voters-lost", "voters": [1, 2, 3]}));
     }
 }
 
@@ -186,20 +163,22 @@ fn a_voter_on_a_new_disk_is_removed_and_added() {
     for (id, disk) in (1..).zip([DISKS[0], DISKS[1], "9pdhK8_9R9KrO5bCDxGHiQ"]) {
         node(&from, &folder.path().join(id.to_string()), id, disk);
     }
-    let (cluster, steps) = steps(folder.path());
-    assert_eq!(cluster["election"]["here"], serde_json::json!([1, 2]));
-    let command = format!("remove-controller --controller-id 3 --controller-directory-id {}", DISKS[2]);
-    assert!(steps.contains(&command) && steps.contains("add-controller"), "{steps}");
-    assert_eq!(cluster["steps"][0]["when"], kraftlens::problem::Fix::LED);
+    let cluster = cluster_of(&["compare", arg(folder.path())]);
+    assert_eq!(codes(&cluster), ["replaced-voter-directory"]);
+    let command = |step: &Value| step["action"]["fix"]["command"].to_string();
+    let position = |word| steps(&cluster, "fix").into_iter().position(|step| command(step).contains(word));
+    let (remove, add) = position("remove-controller").zip(position("add-controller")).expect("both commands");
+    let fix = &steps(&cluster, "fix")[remove]["action"]["fix"];
+    let arguments = json!(["--controller-id", "3", "--controller-directory-id", DISKS[2]]);
+    assert!(remove < add && items(&fix["command"]["argv"]).ends_with(items(&arguments)), "{fix}");
+    assert_eq!(fix["command"]["needsLeader"], true);
 }
 
 /// Controller 3003 of 4.4.0 was removed while it was stopped.
 #[test]
 fn a_removed_controller_stays_off() {
-    let ran = kraftlens(["compare", arg(&samples().join("kafka-4.4.0-dynamic")), "-o", "json"]);
-    let cluster = &json(&ran)["clusters"][0];
-    assert_eq!(cluster["election"]["removed"], serde_json::json!([3003]));
-    assert!(cluster["headline"].as_str().unwrap().contains("but 3003"), "{cluster}");
+    let cluster = cluster_of(&["compare", arg(&samples().join("kafka-4.4.0-dynamic"))]);
+    assert_eq!(start_order(&cluster), [[1, 3001, 3002]]);
 }
 
 /// The log of the sample ends at 06:05:09, and topic doomed was deleted at 06:04:51.
@@ -231,44 +210,36 @@ fn overwrite(file: &Path, at: usize, with: &[u8]) {
     std::fs::write(file, bytes).unwrap();
 }
 
-/// The last batch of node 3002 begins at byte 17691, an earlier one at 15871. Node 3001 has both.
+/// No CRC covers a batch's offset and epoch. The last batch of node 3002 begins at byte 17691, the one before at 17578,
+/// an earlier one at 15871. Node 3001 has them all.
 #[test]
-fn the_advised_command_restores_a_damaged_offset_or_epoch() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("two words");
-    copy(&samples().join("kafka-4.4.0-dynamic"), &path);
-    let file = path.join("controller-3002").join(SEGMENT);
+fn a_damaged_offset_or_epoch_is_not_a_newer_log() {
+    let dir = tempfile::tempdir().unwrap();
+    copy(&samples().join("kafka-4.4.0-dynamic"), dir.path());
+    let file = dir.path().join("controller-3002").join(SEGMENT);
     let intact = std::fs::read(&file).unwrap();
-    let compared = || json(&kraftlens(["compare", arg(&path), "-o", "json"]))["clusters"][0].clone();
-    let repair = || {
-        let cluster = compared();
-        assert_ne!(cluster["best"]["copy"], cluster["wrongHeaders"][0]["copy"]);
-        let command = cluster["steps"][1]["action"].as_str().unwrap().split('`').nth(1).unwrap();
-        std::process::Command::new("sh").args(["-c", command]).output().unwrap();
-    };
-    for at in [15871, 17691].into_iter().flat_map(|batch| [batch + 4, batch + 12]) {
+    let compare = || cluster_of(&["compare", arg(dir.path())]);
+    let single = [15871 + 4, 15871 + 12, 17691 + 4, 17691 + 12].map(|at| vec![at]);
+    for positions in single.into_iter().chain([vec![17578 + 12, 17691 + 12]]) {
         for wrong in [b"XXXX", &[0; 4]] {
-            overwrite(&file, at, wrong);
-            repair();
-            assert!(std::fs::read(&file).unwrap() == intact, "byte {at}");
+            std::fs::write(&file, &intact).unwrap();
+            positions.iter().for_each(|&at| overwrite(&file, at, wrong));
+            let cluster = compare();
+            assert_eq!(codes(&cluster), ["damaged-header"], "{positions:?}");
+            let [step] = steps(&cluster, "edit")[..] else { panic!("{cluster}") };
+            let edit = &step["action"]["edit"];
+            assert!(edit["kind"] == "copy-log" && cluster["plan"]["safety"] == "safe", "{cluster}");
+            assert_eq!(edit["from"], arg(&dir.path().join("controller-3001/__cluster_metadata-0")));
+            assert_eq!(edit["to"], arg(file.parent().unwrap()));
         }
     }
-    // The batch before the last is really missing.
+    // Near misses: a batch is really missing; the records are damaged as well.
     std::fs::write(&file, [&intact[..17578], &intact[17691..]].concat()).unwrap();
-    assert_eq!(compared()["wrongHeaders"], serde_json::json!([]), "a gap");
+    assert!(!codes(&compare()).contains(&"damaged-header"));
     std::fs::write(&file, &intact).unwrap();
-    for batch in [17578, 17691] {
-        overwrite(&file, batch + 12, b"XXXX");
-    }
-    // Two in a row take two rounds, also without the broker's copy, which ends between them.
-    std::fs::remove_dir_all(path.join("broker-1")).unwrap();
-    repair();
-    repair();
-    assert!(std::fs::read(&file).unwrap() == intact, "two in a row");
-    // The records are damaged as well.
     overwrite(&file, 15871 + 12, b"XXXX");
     overwrite(&file, 16000, b"XXXX");
-    assert_eq!(compared()["wrongHeaders"], serde_json::json!([]));
+    assert!(!codes(&compare()).contains(&"damaged-header"));
 }
 
 #[test]
@@ -280,9 +251,6 @@ fn a_backup_without_its_log_is_not_good() {
     assert_eq!(verified(), [0, 0]);
     std::fs::remove_dir_all(node.join("__cluster_metadata-0")).unwrap();
     assert_eq!(verified(), [1, 1]);
-    let report = json(&kraftlens(["verify", arg(&node), "-o", "json"]));
-    assert_eq!(report["problems"][0]["code"], "empty-log");
-    assert_ne!(report["verdict"], "sound");
     std::fs::write(node.join("meta.properties"), "version=0\nbroker.id=7\n").unwrap();
     assert_eq!(verified()[0], 0, "a broker in ZooKeeper mode");
 }
@@ -306,7 +274,7 @@ fn a_disk_in_the_wrong_machine_is_not_absent() {
     copy(&case("KF-09-disks-in-the-wrong-machines"), folder.path());
     let [wiped, five, six] = [4, 5, 6].map(|id| folder.path().join(format!("controller-{id}")));
     std::fs::remove_dir_all(wiped.join("__cluster_metadata-0")).unwrap();
-    let absent = |ran| json(&ran)["clusters"][0]["unseen"]["absent"].clone();
-    assert_eq!(absent(kraftlens(["compare", arg(&wiped), arg(&five), arg(&six), "-o", "json"])), Value::Null);
-    assert_eq!(absent(kraftlens(["compare", arg(&wiped), arg(&five), "-o", "json"])), serde_json::json!([5]));
+    let absent = |nodes: &[&str]| cluster_of(&[&["compare"], nodes].concat())["absentVoters"].take();
+    assert_eq!(absent(&[arg(&wiped), arg(&five), arg(&six)]), json!([]));
+    assert_eq!(absent(&[arg(&wiped), arg(&five)]), json!([5]));
 }

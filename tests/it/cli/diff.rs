@@ -155,7 +155,7 @@ fn risks_come_by_danger_with_a_reason_each() {
 fn states_of_two_clusters_are_told_and_their_script_does_not_run() {
     let other = samples().join("kafka-4.3.1-dynamic/controller-3001");
     let (path, other) = (sample(), arg(&other).to_owned());
-    let ids = [&other, &path].map(|path| json_of(&["info", path])["copies"][0]["clusterId"].take());
+    let ids = [&other, &path].map(|path| json_of(&["info", path])["clusters"][0]["id"].take());
     let ids = ids.each_ref().map(|id| id.as_str().unwrap());
     let ran = kraftlens(["diff", &other, &path, "--format", "commands"]);
     assert!(has_facts(&ran.err, &ids), "{}", ran.err);

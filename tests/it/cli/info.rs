@@ -1,7 +1,7 @@
 //! The short answer of `info`.
 
-use super::{arg, json_of, kraftlens};
-use crate::support::{numbers, project, samples};
+use super::{arg, case, cluster_of, codes, items, json_of, kraftlens, shows, start_order};
+use crate::support::{project, samples};
 use std::path::PathBuf;
 
 #[test]
@@ -18,7 +18,7 @@ fn a_cluster_that_is_well_fits_fifteen_lines() {
         let short = kraftlens(["info", arg(&path)]);
         assert_eq!((short.status, short.err.as_str()), (0, ""), "{}", path.display());
         assert!(short.out.lines().count() <= 15, "{}", short.out);
-        let all = kraftlens(["info", arg(&path), "--all"]);
+        let all = kraftlens(["info", arg(&path), "-v"]);
         assert!(all.out.lines().count() > short.out.lines().count(), "{}", path.display());
     }
 }
@@ -37,47 +37,42 @@ fn every_case_and_sample_fits_fifteen_lines() {
     }
 }
 
-/// RF-13, RF-14, BR-17: what the records say counts, and not the cluster.id.
+/// The records decide which copies belong together, not the cluster.id. RF-14: March continues February, and January
+/// was before the node was formatted again.
 #[test]
-fn copies_stand_with_those_of_their_cluster() {
-    let cases = project().join("tests/cases");
-    let shown = |case: &str| kraftlens(["info", arg(&cases.join(case))]).out;
-    let rows = |out: &str, copy: &str| -> Vec<String> {
-        out.lines().filter(|line| line.starts_with(&format!("  {copy} "))).map(str::to_owned).collect()
-    };
-    let strangers = shown("RF-13-strangers-with-one-cluster-id");
-    let first = strangers.lines().next().unwrap();
-    assert!(first.starts_with("1 of 3 clusters") && first.contains("one-quorum-torn/n1"), "{strangers}");
-    for alone in ["shop", "office"] {
-        assert!(!rows(&strangers, alone)[0].contains("more copy"), "{strangers}");
+fn copies_are_grouped_by_their_records() {
+    for (name, expected) in [
+        (
+            "RF-13-strangers-with-one-cluster-id",
+            &[("office", 1, false), ("one-quorum-torn", 2, true), ("shop", 1, false)][..],
+        ),
+        ("RF-14-node-formatted-anew", &[("january", 1, false), ("march", 2, false)]),
+        ("RF-12-old-copy-beside-its-successors/one-left-behind", &[("n1", 3, false)]),
+        ("BR-17-two-histories", &[("controller-2", 3, true)]),
+    ] {
+        let (answer, text) = (json_of(&["info", arg(&case(name))]), kraftlens(["info", arg(&case(name))]).out);
+        let mut found = Vec::new();
+        for cluster in items(&answer["clusters"]) {
+            let best = cluster["nodes"][cluster["best"].as_u64().unwrap() as usize]["path"].as_str().unwrap();
+            let best = best.strip_prefix(arg(&case(name))).unwrap().split('/').nth(1).unwrap();
+            let is_split = codes(cluster).contains(&"split-brain");
+            found.push((best, items(&cluster["nodes"]).len(), is_split));
+            assert!(shows(&text, &cluster["headline"]), "{text}");
+            assert!(!is_split || shows(text.lines().next().unwrap(), &cluster["headline"]), "{text}");
+        }
+        found.sort_unstable();
+        assert_eq!(found, expected, "{name}");
     }
-    assert!(rows(&strangers, "one-quorum-torn/n1")[0].contains("Split brain"), "{strangers}");
-    let split = shown("BR-17-two-histories");
-    assert!(rows(&split, "controller-2")[0].contains("Split brain"), "{split}");
-    // March continues February, and January was before the node was formatted again.
-    let again = shown("RF-14-node-formatted-anew");
-    assert!(rows(&again, "march")[0].contains("1 more copy"), "{again}");
-    assert_eq!(rows(&again, "january").len(), 1, "{again}");
-}
-
-/// Voters 2 and 3 of NB-12 would lead without offsets 640 to 899: each copy is sound, and the cluster is not safe.
-#[test]
-fn several_copies_are_not_well_because_each_of_them_is() {
-    let path = project().join("tests/cases/NB-12-an-empty-disk-beside-a-lagging-one");
-    let ran = kraftlens(["info", arg(&path)]);
-    let cluster = &json_of(&["info", arg(&path)])["comparison"]["clusters"][0];
-    assert_eq!(cluster["severity"], "error");
-    let headline = cluster["headline"].as_str().unwrap();
-    assert_eq!(numbers(headline), [1, 640, 899]);
-    assert!(ran.out.starts_with(headline), "{}", ran.out);
+    let text = kraftlens(["info", arg(&case("RF-14-node-formatted-anew"))]).out;
+    assert!(text.find("march").unwrap() < text.find("january").unwrap(), "the current node comes first: {text}");
 }
 
 /// NB-12 with the new disk as Kafka 4.x formats it, as Kafka 3.2 does, and with that of a broker, which has no vote.
 #[test]
 fn a_disk_that_was_only_formatted_has_a_vote() {
-    let case = project().join("tests/cases/NB-12-an-empty-disk-beside-a-lagging-one");
+    let case = case("NB-12-an-empty-disk-beside-a-lagging-one");
     let bootstrap = "00000000000000000000-0000000000.checkpoint";
-    for (id, has_bootstrap, empty) in [(3, true, &[3][..]), (3, false, &[3]), (7, true, &[])] {
+    for (id, has_bootstrap) in [(3, true), (3, false), (7, true)] {
         let folder = tempfile::tempdir().unwrap();
         for node in ["controller-1", "controller-2"] {
             std::os::unix::fs::symlink(case.join(node), folder.path().join(node)).unwrap();
@@ -90,11 +85,8 @@ fn a_disk_that_was_only_formatted_has_a_vote() {
             let checkpoint = case.join("controller-3/__cluster_metadata-0").join(bootstrap);
             std::fs::copy(checkpoint, new.join("bootstrap.checkpoint")).unwrap();
         }
-        let ran = kraftlens(["compare", arg(folder.path()), "-o", "json"]);
-        let report: serde_json::Value = serde_json::from_str(&ran.out).unwrap();
-        let at_stake = &report["clusters"][0]["atStake"];
-        assert_eq!(at_stake["empty"].as_array().map_or(&[][..], |all| all.as_slice()), empty, "{}", ran.out);
-        let short = kraftlens(["info", arg(folder.path())]);
-        assert_eq!(short.out.starts_with("Start node 1 first"), !empty.is_empty(), "{}", short.out);
+        let cluster = cluster_of(&["info", arg(folder.path())]);
+        assert_eq!(codes(&cluster).contains(&"records-at-risk"), id == 3, "{cluster}");
+        assert_eq!(start_order(&cluster) == [vec![1, 2], vec![3]], id == 3, "{cluster}");
     }
 }

@@ -159,19 +159,16 @@ fn histories_fit_their_schema() {
 
 #[test]
 fn answers_fit_their_schemas() {
-    let (nodes, info) = (Schema::read("nodes.json"), Schema::read("info.json"));
+    let (nodes, audit) = (Schema::read("nodes.json"), Schema::read("audit.json"));
     let growth = Schema::read("growth.json");
-    let (verify, audit) = (Schema::read("verify.json"), Schema::read("audit.json"));
     let mut folders: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
     folders.push(samples().join("every-record"));
     folders.push(project().join("tests/cases/BR-29-checkpoint-lost-controllers/level-16"));
     for folder in &folders {
         let path = arg(folder);
         for (schema, args) in [
-            (&info, vec!["info", path]),
             (&growth, vec!["growth", path]),
             (&audit, vec!["audit", path]),
-            (&verify, vec!["verify", path]),
             (&nodes, vec!["ls", path, "/", "/*", "/*/*"]),
             (&nodes, vec!["cat", path, "/*/*/*", "/problems/*"]),
             (&nodes, vec!["cat", path, "/nope"]),
@@ -186,36 +183,20 @@ fn answers_fit_their_schemas() {
             assert_eq!(checked, Ok(()), "{args:?}");
         }
     }
-    let several = kraftlens(["info", arg(&samples().join("kafka-4.4.0-dynamic")), "--format", "json"]);
-    let answer: Value = serde_json::from_str(&several.out).unwrap();
-    assert_eq!(info.check(&answer), Ok(()));
-    let copies = answer["copies"].as_array().unwrap();
-    assert_eq!(copies.len(), 4);
 }
 
 #[test]
-fn comparisons_fit_their_schema() {
-    let schema = Schema::read("compare.json");
-    let cases = project().join("tests/cases");
-    for (paths, status) in [
-        (vec![samples().join("kafka-4.4.0-dynamic")], 0),
-        (vec![samples().join("kafka-3.9.2-static")], 0),
-        (vec![cases.join("BR-17-two-histories")], 1),
-        (vec![cases.join("BR-08-log-starts-above-zero")], 1),
-        (vec![samples().join("static-configs"), cases.join("BR-14-snapshot-inside-a-batch")], 0),
-    ] {
-        let mut args = vec!["compare", "--format", "json"];
-        args.extend(paths.iter().map(|path| arg(path)));
-        let ran = kraftlens(&args);
-        let answer: Value = serde_json::from_str(&ran.out).unwrap();
-        assert_eq!(schema.check(&answer), Ok(()), "{args:?}");
-        assert_eq!(ran.status, status, "{args:?}: {}", ran.err);
-        // A snapshot ahead of the log has the last record of a copy.
-        for copy in answer["copies"].as_array().unwrap() {
-            let ahead = copy["snapshot"] == "00000000000000000140-0000000002.checkpoint";
-            assert!(!ahead || copy["epoch"] == 2, "{copy}");
-        }
+fn diagnoses_of_all_cases_fit_their_schema() {
+    let schema = Schema::read("audit.json");
+    let cases = std::fs::read_dir(project().join("tests/cases")).unwrap().map(|entry| entry.unwrap().path());
+    let whole = ["kafka-3.3.2-static", "kafka-3.9.2-static", "kafka-4.4.0-dynamic"].map(|name| samples().join(name));
+    for (path, command) in
+        cases.filter(|path| path.is_dir()).chain(whole).zip(["audit", "info", "verify"].iter().cycle())
+    {
+        assert_eq!(schema.check(&super::json_of(&[command, arg(&path)])), Ok(()), "{command} {}", path.display());
     }
+    let compared = super::json_of(&["compare", "tests/cases/BR-08-log-starts-above-zero"]);
+    assert_eq!(schema.check(&compared), Ok(()));
 }
 
 #[test]
@@ -250,24 +231,6 @@ fn clusters_without_parts_fit_their_schema() {
         let answer: Value = serde_json::from_str(&kraftlens(["whatif", path, "--format", "json"]).out).unwrap();
         assert_eq!(schema.check(&answer), Ok(()), "{path}");
         assert!(answer["answers"].as_array().unwrap().len() >= brokers.lines().count(), "{path}");
-    }
-}
-
-#[test]
-fn log_dirs_fit_their_schema() {
-    let schema = Schema::read("disks.json");
-    let cases = project().join("tests/cases");
-    for folder in [
-        samples().join("kafka-4.4.0-dynamic"),
-        samples().join("kafka-3.3.2-static"),
-        cases.join("BR-35-partition-without-topic-id"),
-        cases.join("BR-36-disk-against-metadata"),
-        cases.join("BR-38-identity-mismatch"),
-        cases.join("BR-38-identity-mismatch/node-1003"),
-    ] {
-        let ran = kraftlens(["disks", arg(&folder), "--format", "json"]);
-        let answer: Value = serde_json::from_str(&ran.out).unwrap();
-        assert_eq!(schema.check(&answer), Ok(()), "{}", folder.display());
     }
 }
 

@@ -1,6 +1,6 @@
 //! The binary as it is run: cleared environment, what it says on both streams, its exit status.
 
-mod archives;
+pub(crate) mod archives;
 mod audit;
 mod copies;
 pub(crate) mod cut;
@@ -12,7 +12,7 @@ mod help;
 mod info;
 mod json;
 mod list;
-mod piped;
+pub(crate) mod piped;
 #[cfg(unix)]
 mod recipes;
 #[cfg(unix)]
@@ -26,12 +26,13 @@ mod starts;
 mod status;
 mod verify;
 
-use crate::support::project;
+use crate::support::{project, walk};
 use kraftlens::ids::{Epoch, Offset, Timestamp};
 use kraftlens::log::writer::{BatchWriter, segment_name};
 use kraftlens::record::RecordBuilder;
+use serde_json::Value;
 use std::ffi::OsStr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 /// How a run ended.
@@ -57,13 +58,62 @@ pub(super) fn kraftlens(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Ra
 }
 
 /// The JSON answer of a command.
-pub(super) fn json_of(args: &[&str]) -> serde_json::Value {
+pub(super) fn json_of(args: &[&str]) -> Value {
     let ran = kraftlens([args, &["--format", "json"]].concat());
     serde_json::from_str(&ran.out).unwrap_or_else(|error| panic!("{args:?}: {error}: {}", ran.err))
 }
 
+/// The only cluster in the JSON answer of `info`, `audit`, `verify` or `compare`.
+#[track_caller]
+pub(super) fn cluster_of(args: &[&str]) -> Value {
+    let answer = json_of(args);
+    let [cluster] = items(&answer["clusters"]) else { panic!("{args:?}: not one cluster: {answer}") };
+    cluster.clone()
+}
+
+#[track_caller]
+pub(super) fn items(array: &Value) -> &[Value] {
+    array.as_array().unwrap_or_else(|| panic!("not an array: {array}"))
+}
+
+/// The warnings and errors of a cluster, without their symptoms.
+pub(super) fn problems(cluster: &Value) -> Vec<&Value> {
+    let all = items(&cluster["problems"]).iter().map(|cause| &cause["problem"]);
+    all.filter(|problem| problem["severity"] != "info").collect()
+}
+
+/// The codes of [`problems`].
+pub(super) fn codes(cluster: &Value) -> Vec<&str> {
+    problems(cluster).into_iter().map(|problem| problem["code"].as_str().unwrap()).collect()
+}
+
+/// The steps of a cluster's plan whose action is of this kind.
+pub(super) fn steps<'a>(cluster: &'a Value, kind: &str) -> Vec<&'a Value> {
+    items(&cluster["plan"]["steps"]).iter().filter(|step| step["action"]["kind"] == kind).collect()
+}
+
+/// The ids of the nodes that each start step of a plan names.
+pub(super) fn start_order(cluster: &Value) -> Vec<Vec<i64>> {
+    let id = |index: &Value| cluster["nodes"][index.as_u64().unwrap() as usize]["nodeId"].as_i64().unwrap();
+    steps(cluster, "start").into_iter().map(|step| items(&step["action"]["nodes"]).iter().map(id).collect()).collect()
+}
+
+/// The path of an input in tests/cases.
+pub(super) fn case(name: &str) -> PathBuf {
+    project().join("tests/cases").join(name)
+}
+
+/// Copies all files below a directory.
+pub(super) fn copy(from: &Path, to: &Path) {
+    for file in walk(from) {
+        let new = to.join(file.strip_prefix(from).unwrap());
+        std::fs::create_dir_all(new.parent().unwrap()).unwrap();
+        std::fs::copy(&file, &new).unwrap();
+    }
+}
+
 /// Whether a text shows a string of a JSON answer, however it is wrapped or capitalized.
-pub(super) fn shows(text: &str, field: &serde_json::Value) -> bool {
+pub(super) fn shows(text: &str, field: &Value) -> bool {
     let plain = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
     let field = plain(field.as_str().unwrap());
     !field.is_empty() && plain(text).contains(&field)

@@ -10,7 +10,7 @@ use std::path::Path;
 use std::process::{Output, Stdio};
 
 /// Runs a command that gets so much on standard input.
-pub(super) fn piped(args: &[&str], mut input: impl Read + Send) -> Ran {
+pub(crate) fn piped(args: &[&str], mut input: impl Read + Send) -> Ran {
     let mut command = command();
     command.args(args).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
@@ -108,11 +108,10 @@ fn what_is_no_metadata_is_told() {
     refused(&mut std::io::repeat(0), "without a metadata directory");
     let ended = piped(&["info", "-"], tar.chain(std::io::repeat(b'y')));
     assert_eq!(ended.status, 0, "{}", ended.err);
-    let cut = piped(&["info", "-"], tar.get(..tar.len() / 2).unwrap());
-    assert!(cut.status > 0 && cut.err.contains("[bad-archive]"), "{}{}", cut.out, cut.err);
+    let cut = piped(&["verify", "-"], tar.get(..tar.len() / 2).unwrap());
+    assert!(cut.status == 1 && cut.out.contains("bad-archive"), "{}{}", cut.out, cut.err);
     // The files of the node may be whole.
     let cut = piped(&["info", "-", "-o", "json"], tar.get(..tar.len() / 2).unwrap());
     let cut: serde_json::Value = serde_json::from_str(&cut.out).unwrap();
-    let problems = cut["copies"][0]["problems"].as_array().unwrap();
-    assert_eq!(problems[0]["code"], "bad-archive", "{problems:?}");
+    assert_eq!(super::codes(&cut["clusters"][0])[0], "bad-archive", "{cut}");
 }

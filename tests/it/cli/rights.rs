@@ -1,7 +1,7 @@
 //! What the user who asks may not read. Modes do not bind root: where the tests run as root, the program runs as
 //! another user, and else as the one that runs them, to whom a mode of 0 is as closed.
 
-use super::{Ran, arg};
+use super::{Ran, arg, copy};
 use crate::support::samples;
 use std::fs::{self, Permissions};
 use std::io::ErrorKind;
@@ -40,18 +40,6 @@ impl Drop for Shared {
     fn drop(&mut self) {
         for path in &self.closed {
             let _ = fs::set_permissions(path, Permissions::from_mode(0o755));
-        }
-    }
-}
-
-fn copy(from: &Path, to: &Path) {
-    fs::create_dir(to).unwrap();
-    for entry in fs::read_dir(from).unwrap() {
-        let path = entry.unwrap().path();
-        let to = to.join(path.file_name().unwrap());
-        match path.is_dir() {
-            true => copy(&path, &to),
-            false => drop(fs::copy(&path, &to).unwrap()),
         }
     }
 }
@@ -133,7 +121,7 @@ fn a_checkpoint_that_nothing_rests_on_is_a_remark() {
     assert_eq!((after.status, after.out), (0, before.out), "{}", after.err);
     assert_eq!(after.err, before.err);
     // Of the bytes it is a check that was not made.
-    let verified = joined(&bound(&["verify", arg(&node)]).out);
+    let verified = joined(&bound(&["verify", "-v", arg(&node)]).out);
     let told = format!("{older} is not read: permission denied");
     assert!(verified.contains(&told), "{verified}");
 }
@@ -146,7 +134,7 @@ fn what_a_user_may_not_read_is_nothing_to_kafka() {
     for file in ["quorum-state", "partition.metadata", "leader-epoch-checkpoint"] {
         shared.close(node.join(METADATA).join(file));
     }
-    for command in [&["info", "--all"][..], &["verify"], &["disks"]] {
+    for command in [&["info", "-v"][..], &["verify"]] {
         let ran = bound(&[command, &[arg(&node)]].concat());
         let all = joined(&(ran.out + &ran.err));
         for wrong in ["refuses to start", "write it again", "move it away", "delete it"] {
@@ -154,7 +142,7 @@ fn what_a_user_may_not_read_is_nothing_to_kafka() {
         }
         assert!(all.contains("permission denied"), "{command:?}: {all}");
     }
-    let info = joined(&bound(&["info", "--all", arg(&node)]).out);
+    let info = joined(&bound(&["info", "-v", arg(&node)]).out);
     for told in ["permission denied for meta.properties", "quorum-state is not read"] {
         assert!(info.contains(told), "{told}: {info}");
     }
@@ -172,7 +160,7 @@ fn nodes_that_may_not_be_read_are_named_and_no_copy_is_the_best_without_them() {
     let words = joined(&compared.out);
     assert_eq!(compared.status, 2, "{words}");
     assert!(words.contains("node-3: permission denied"), "{words}");
-    assert!(words.contains("unreadable"), "{words}");
+    assert!(!words.contains("copies agree") && !words.contains("start all"), "{words}");
     let info = joined(&bound(&["info", arg(&path)]).out);
     assert!(info.contains("node-3: permission denied"), "{info}");
     // One that is left alone is not taken for the only one.
@@ -187,12 +175,12 @@ fn nothing_is_missing_where_a_log_dir_may_not_be_looked_into() {
     let mut shared = Shared::new();
     let broker = shared.node("broker", "kafka-4.4.0-dynamic/broker-1");
     shared.close(broker.join("d2"));
-    let ran = bound(&["disks", arg(&broker)]);
+    let ran = bound(&["verify", arg(&broker)]);
     assert_eq!(ran.status, 2, "{}", ran.err);
     for wrong in ["absent-directory", "missing-replica", "refuses"] {
         assert!(!ran.out.contains(wrong), "{wrong}: {}", ran.out);
     }
     assert!(ran.err.contains("d2: permission denied"), "{}", ran.err);
     let told = joined(&ran.out);
-    assert!(told.contains("meta.properties was not read"), "{told}");
+    assert!(told.contains("d2: permission denied"), "{told}");
 }

@@ -54,8 +54,10 @@ fn every_command_answers_and_changes_nothing() {
     let every_record = samples().join("every-record");
     for args in forms(arg(&every_record)) {
         let ran = kraftlens(&args);
-        assert_eq!(ran.status, 1, "{args:?}: {}", ran.err);
-        assert_eq!(ran.err.lines().count(), 1, "{args:?}: {}", ran.err);
+        assert_eq!(ran.status, 0, "{args:?}: {}", ran.err);
+        // `info` has the damage in its answer; the others add a line about it.
+        let is_info = args[0] == "info" || args.len() == 1;
+        assert_eq!(ran.err.lines().count(), usize::from(!is_info), "{args:?}: {}", ran.err);
     }
     assert!(traces(&samples()) == before, "a sample changed");
 }
@@ -63,17 +65,12 @@ fn every_command_answers_and_changes_nothing() {
 #[test]
 fn every_file_of_a_sample_opens_by_itself() {
     for golden in crate::support::files("records.jsonl") {
-        let ran = kraftlens(["info", arg(&golden.sample)]);
-        let expected = i32::from(golden.name().starts_with("every-record"));
-        // A segment whose beginning is not here tells no state.
+        let cluster = super::cluster_of(&["info", arg(&golden.sample)]);
+        let is_damage = |problem: &&serde_json::Value| problem["damage"] == true && problem["severity"] == "error";
+        let is_damaged = super::problems(&cluster).iter().any(is_damage);
+        // A segment whose beginning is not here has no state.
         let cut_off = !golden.name().ends_with("00000000000000000000.log") && golden.name().ends_with(".log");
-        assert!(
-            ran.status == expected || (cut_off && ran.status == 1),
-            "{}: {} {}",
-            golden.name(),
-            ran.status,
-            ran.err
-        );
+        assert!(cut_off || is_damaged == golden.name().starts_with("every-record"), "{cluster}");
     }
 }
 
@@ -107,28 +104,29 @@ fn planned_facts_can_be_read() {
     let four = samples().join("kafka-4.4.0-dynamic");
     for (args, facts) in [
         (
-            vec!["info", "--all", arg(&four)],
+            vec!["info", "-v", arg(&four)],
             vec![
-                "voter         3001  JEXGHDFPRpeXXXnFhSEUpA  CONTROLLER localhost:19101",
-                "voter         3002  OaNRPWp4S6iBzoeC7Gtk0w  CONTROLLER localhost:19102",
-                "removed       3003  cGFydGl0aW9uLW1ldGFkYQ  CONTROLLER localhost:19103, at offset",
-                "leader        3001 of epoch 1",
+                "voters 3001  JEXGHDFPRpeXXXnFhSEUpA  CONTROLLER localhost:19101",
+                "3002  OaNRPWp4S6iBzoeC7Gtk0w  CONTROLLER localhost:19102",
+                "removed       3003  cGFydGl0aW9uLW1ldGFkYQ  CONTROLLER localhost:19103, since offset",
+                "leader 3001 of epoch 1",
                 "metadata.version 4.4-IV2 (33)",
                 "topics      7 with 19 partitions",
-                "UnregisterControllerRecord                                     1   15 bytes   0.1%",
+                "UnregisterControllerRecord 1 15 bytes   0.1%",
             ],
         ),
         (
-            vec!["info", "--all", arg(&marked.join("option-a"))],
+            vec!["info", "-v", arg(&marked.join("option-a"))],
+            vec!["metadata.version 3.3-IV3 to 4.0-IV3 (7-25)", "3000: decommissioned, since offset 4999 or before"],
+        ),
+        (vec!["info", "-v", arg(&marked.join("option-g"))], vec!["(7-32767)", "open-ranges"]),
+        (
+            vec!["info", "-v", arg(&marked.join("static-quorum-log"))],
             vec![
-                "3000: not a voter, metadata.version 3.3-IV3 to 4.0-IV3 (7-25)",
-                "decommissioned since offset 4999 or before",
+                "3003: voter, decommissioned, since offset 12",
+                "voters 3001, 3002 and 3003",
+                "metadata.version 3.9-IV0 (21)",
             ],
-        ),
-        (vec!["info", "--all", arg(&marked.join("option-g"))], vec!["ranges open to 32767, but not decommissioned"]),
-        (
-            vec!["info", "--all", arg(&marked.join("static-quorum-log"))],
-            vec!["decommissioned since offset 12", "3001, 3002 and 3003, according", "metadata.version 3.9-IV0 (21)"],
         ),
         (
             vec!["ls", arg(&marked.join("option-a-and-g")), "/image/cluster/controllers"],
@@ -143,8 +141,8 @@ fn planned_facts_can_be_read() {
             vec!["3003  decommissioned, yet a voter\n"],
         ),
         (
-            vec!["info", "--all", arg(&configs)],
-            vec!["1, 2, 3 and 4: reported static configs", "5: reported no static configs", "9: not registered"],
+            vec!["info", "-v", arg(&configs)],
+            vec!["1, 2, 3 and 4: reported static configs", "5: reported no static configs", "node 9 is not registered"],
         ),
         (
             vec![

@@ -160,9 +160,10 @@ fn every_answer<'a>(path: &'a str, other: &'a str) -> Vec<Vec<&'a str>> {
             all.push(vec!["history", path, object, "--format", format]);
         }
     }
-    for format in ["text", "json", "sarif", "junit"] {
-        all.push(vec!["audit", path, "--format", format]);
-        all.push(vec!["verify", path, "--format", "json"]);
+    for format in ["text", "json", "jsonl", "csv", "sarif", "junit"] {
+        for command in ["info", "audit", "verify"] {
+            all.push(vec![command, path, "-v", "--format", format]);
+        }
     }
     all
 }

@@ -1,6 +1,6 @@
 //! Exit status and what is said on stderr.
 
-use super::{arg, json_of, kraftlens, segment, segment_of, shows};
+use super::{arg, cluster_of, kraftlens, problems, segment, segment_of, shows};
 use crate::support::{has_facts, project, samples};
 use kraftlens::record::record;
 use std::fs;
@@ -56,17 +56,19 @@ fn status_and_words() {
     let table: Vec<(Vec<String>, i32, &[&str])> = vec![
         (ls(&whole), 0, &[]),
         (with(&whole, &["--strict"]), 0, &[]),
-        (ls(&flipped), 1, &["00000000000000000000.log, byte ", ": error: ", "[crc-mismatch]"]),
+        (ls(&flipped), 0, &["00000000000000000000.log, byte ", ": error: ", "[crc-mismatch]"]),
         (with(&flipped, &["--strict"]), 2, &["[crc-mismatch]", "--strict:"]),
         (ls(&cut), 0, &[": warning: ", "[cut-batch]"]),
         (with(&cut, &["--strict"]), 2, &["[cut-batch]", "--strict"]),
         (ls(&zeros), 0, &["[zero-tail]"]),
         (ls(&unknown), 0, &[": warning: ", "[unknown-record-type]"]),
         (with(&unknown, &["--strict"]), 2, &["[unknown-record-type]"]),
-        // What weighs more than a remark is enough for verify.
+        (vec!["info".into(), arg(&flipped).into()], 0, &[]),
+        (vec!["info".into(), arg(&flipped).into(), "--fail-on=error".into()], 1, &[]),
+        // A warning is enough for verify, which reports it on stdout.
         (vec!["verify".into(), arg(&whole).into()], 0, &[]),
-        (vec!["verify".into(), arg(&flipped).into()], 1, &["[crc-mismatch]"]),
-        (vec!["verify".into(), arg(&cut).into()], 1, &["[cut-batch]"]),
+        (vec!["verify".into(), arg(&flipped).into()], 1, &[]),
+        (vec!["verify".into(), arg(&cut).into()], 1, &[]),
         (vec!["verify".into(), arg(&marked).into()], 1, &[]),
         (vec!["verify".into(), arg(&text).into()], 2, &["a text file"]),
         (vec!["verify".into(), arg(&four).into()], 0, &[]),
@@ -136,7 +138,7 @@ fn a_copy_that_cannot_be_read_does_not_hide_the_others() {
     segment_of(&at("b"), &[level()]);
     segment_of(&at("c"), &[level()]);
     fs::write(at("b").join("00000000000000000000.log"), b"no batches, only words").unwrap();
-    let ran = kraftlens(["info", "--all", arg(temp.path())]);
+    let ran = kraftlens(["info", "-v", arg(temp.path())]);
     assert_eq!(ran.status, 2, "{}", ran.err);
     assert!(ran.out.contains("a/__cluster_metadata-0"), "{}", ran.out);
     assert!(ran.out.contains("c/__cluster_metadata-0"), "{}", ran.out);
@@ -149,8 +151,8 @@ fn a_folder_without_a_record_is_empty_not_healthy() {
     let temp = tempfile::tempdir().unwrap();
     fs::write(temp.path().join("00000000000000000000.log"), []).unwrap();
     let ran = kraftlens(["info", arg(temp.path())]);
-    let copy = &json_of(&["info", arg(temp.path())])["copies"][0];
-    assert_eq!(copy["situation"], "never-started");
+    let copy = cluster_of(&["info", arg(temp.path())]);
+    assert_eq!(copy["situation"], "awaiting-leader");
     assert!(shows(&ran.out, &copy["headline"]), "{}", ran.out);
 }
 
@@ -158,9 +160,9 @@ fn a_folder_without_a_record_is_empty_not_healthy() {
 /// others end one offset earlier, in epoch 2.
 #[test]
 fn the_furthest_copy_is_told_with_control_records() {
-    let ran = kraftlens(["info", "--all", arg(&samples().join("kafka-3.9.2-static"))]);
-    let first = ran.out.lines().find(|line| line.contains("up to offset")).unwrap();
-    assert!(first.contains("controller-3001"), "{first}");
+    let cluster = cluster_of(&["info", arg(&samples().join("kafka-3.9.2-static"))]);
+    let best = &cluster["nodes"][cluster["best"].as_u64().unwrap() as usize];
+    assert!(best["nodeId"] == 3001 && best["epoch"] == 3, "{best}");
 }
 
 #[test]
@@ -302,11 +304,11 @@ fn a_moment_beyond_the_end_is_refused_or_the_newest() {
         assert!(ran.err.contains(" 235"), "{}", ran.err);
     }
     for at in ["235", "9999-12-31T23:59:59Z", "2026-12-01", "2026-12-01 10:00"] {
-        let ran = kraftlens(["info", "--all", path, "--at", at]);
+        let ran = kraftlens(["info", "-v", path, "--at", at]);
         assert!(ran.out.contains("up to offset 235"), "{at}: {}", ran.err);
         assert!(!ran.out.contains("as requested"), "{at}");
     }
-    let earlier = kraftlens(["info", "--all", path, "--at", "234"]);
+    let earlier = kraftlens(["info", "-v", path, "--at", "234"]);
     assert!(earlier.out.contains("as requested"), "{}", earlier.out);
 }
 
@@ -323,7 +325,8 @@ fn info_does_not_call_a_cluster_healthy_that_has_trouble() {
         let head = ran.out.split("\n\n").next().unwrap();
         let head = head.split_whitespace().collect::<Vec<_>>().join(" ");
         assert_eq!(ran.status, 0, "{}", ran.err);
-        let first = &json_of(&["info", &format!("tests/cases/{case}")])["copies"][0]["problems"][0];
+        let cluster = cluster_of(&["info", &format!("tests/cases/{case}")]);
+        let first = problems(&cluster)[0];
         assert_eq!(first["code"], code);
         assert!(shows(&head, &first["summary"]), "{head}");
         assert_eq!(head.contains("broker-1b.example"), code == "flapping-node", "{head}");
@@ -338,7 +341,7 @@ fn a_configuration_file_has_configs_of_kafka() {
     std::fs::write(&file, "root:x:0:0:root:/root:/bin/bash\n").unwrap();
     let path = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
     let disks = "sample-snapshots/kafka-4.4.0-dynamic/broker-1/d1";
-    for args in [&["preflight", path, "4.4"][..], &["audit", path], &["disks", disks]] {
+    for args in [&["preflight", path, "4.4"][..], &["audit", path], &["verify", disks]] {
         let mut args = args.to_vec();
         args.extend(["--server-properties", arg(&file)]);
         let ran = kraftlens(&args);
@@ -381,19 +384,6 @@ fn near_misses_are_answered_with_what_works() {
         assert_eq!(ran.status, status, "{args:?}: {told}");
         assert!(told.contains(words), "{args:?}: {told}");
         assert!(!told.contains("//"), "{args:?}: {told}");
-    }
-}
-
-/// Directories that Kafka set apart are told by name.
-#[test]
-fn disks_names_the_folders_that_are_set_apart() {
-    let ran = kraftlens(["disks", "tests/cases/BR-36-disk-against-metadata/data"]);
-    for name in [
-        "orders-0.26c13a46b2188ad7f01d83e2bfe25a77-stray",
-        "orders-1.099af53f601532dbd31e0ea99ffdeb64-delete",
-        "orders-2.da907a1b8f74e6922d93b025eecfb852-future",
-    ] {
-        assert!(ran.out.contains(name), "{name}: {}", ran.out);
     }
 }
 

@@ -1,115 +1,89 @@
 //! `verify` as people and programs read it.
 
-use super::{arg, kraftlens};
-use crate::support::{numbers, project, samples};
-use serde_json::Value;
+use super::{arg, case, cluster_of, codes, items, kraftlens, problems};
+use crate::support::{has_facts, samples};
+use serde_json::json;
 
-fn case(name: &str) -> std::path::PathBuf {
-    project().join("tests/cases").join(name).join("__cluster_metadata-0")
-}
-
-fn json(path: &std::path::Path) -> Value {
-    let ran = kraftlens(["verify", arg(path), "--format", "json"]);
-    serde_json::from_str(&ran.out).unwrap_or_else(|error| panic!("{error}: {}", ran.err))
-}
-
-/// The facts of the case: where its batch lies, what was stored and computed, what is lost.
 #[test]
-fn damage_is_told_with_all_that_is_known_of_it() {
+fn damage_is_reported_with_its_place_and_its_cost() {
     let path = case("BR-09-checksum-fault");
-    let ran = kraftlens(["verify", arg(&path)]);
+    let ran = kraftlens(["verify", arg(&path), "-v"]);
     assert_eq!(ran.status, 1, "{}", ran.err);
-    for words in ["1 problem in 4 files", "crc-mismatch", "1531973259", "3200845775"] {
-        assert!(ran.out.contains(words), "{words:?}:\n{}", ran.out);
+    for facts in [&["crc-mismatch"][..], &["1531973259"], &["3200845775"], &["6 batches"], &["offsets 6 to 12"]] {
+        assert!(has_facts(&ran.out, facts), "{facts:?}:\n{}", ran.out);
     }
-
-    let ran = kraftlens(["verify", arg(&path), "--format", "json"]);
-    assert_eq!(ran.status, 1);
-    let answer: Value = serde_json::from_str(&ran.out).unwrap();
-    assert_eq!(answer["verdict"], "damaged");
-    assert_eq!(answer["checked"]["batches"], 6);
-    let file = &answer["files"][0];
-    assert_eq!((&file["role"], &file["why"]), (&"used".into(), &Value::Null));
-    let problem = &answer["problems"][0];
-    assert_eq!(problem["code"], "crc-mismatch");
-    assert_eq!(problem["position"], 432);
-    assert_eq!(problem["offset"], 6);
-    assert_eq!((&problem["expected"], &problem["found"]), (&"1531973259".into(), &"3200845775".into()));
-    assert_eq!(
-        (&problem["lostRecords"], &problem["lostFrom"], &problem["lostTo"], &problem["lostBytes"]),
-        (&2.into(), &6.into(), &7.into(), &169.into())
-    );
-    let start = &answer["atStart"][0];
-    assert_eq!(start["does"], "cuts-log");
-    assert_eq!((&start["lostFrom"], &start["lostTo"]), (&6.into(), &12.into()));
+    let cluster = cluster_of(&["verify", arg(&path)]);
+    let [problem] = problems(&cluster)[..] else { panic!("{cluster}") };
+    let expected = json!({
+        "code": "crc-mismatch", "damage": true, "position": 432, "offset": 6, "expected": "1531973259",
+        "found": "3200845775", "lostRecords": 2, "lostFrom": 6, "lostTo": 7, "lostBytes": 169, "effect": "truncates",
+    });
+    for (key, value) in expected.as_object().unwrap() {
+        assert_eq!(&problem[key], value, "{key}");
+    }
+    let node = &cluster["nodes"][0];
+    assert!(node["atStart"][0]["effect"] == "truncates" && node["offset"] == 12 && node["logEnd"] == 6, "{node}");
 }
 
 #[test]
-fn what_is_sound_says_so_and_what_was_checked() {
-    let path = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    let ran = kraftlens(["verify", arg(&path)]);
-    assert_eq!((ran.status, ran.err.as_str()), (0, ""));
-    let answer = json(&path);
-    assert_eq!((&answer["verdict"], &answer["checked"]["files"]), (&"sound".into(), &8.into()));
-    assert_eq!((&answer["problems"], &answer["atStart"]), (&Value::Array(vec![]), &Value::Array(vec![])));
+fn intact_files_pass_together_and_alone() {
+    let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let snapshot = node.join("__cluster_metadata-0/00000000000000000158-0000000001.checkpoint");
+    // One segment and two snapshots. The newer one has 5677 bytes.
+    for (path, checked) in [(node, &["checked", "3 files"][..]), (snapshot, &["1 file", "5.5 KiB", "3 batches"])] {
+        let ran = kraftlens(["verify", arg(&path)]);
+        assert_eq!((ran.status, ran.err.as_str()), (0, ""), "{}", ran.out);
+        assert!(has_facts(&ran.out, checked), "{}", ran.out);
+        let cluster = cluster_of(&["verify", arg(&path)]);
+        assert!(codes(&cluster).is_empty() && cluster["nodes"][0]["atStart"] == json!([]), "{cluster}");
+    }
 }
 
-/// A batch behind a hole is offered; a state that breaks a rule is not called damaged.
 #[test]
-fn offers_and_rules_are_told_apart_from_damage() {
-    let answer = json(&case("BR-10-zero-tail/c"));
-    let readable = answer["problems"].as_array().unwrap().iter().find_map(|problem| problem["readable"].get(0));
-    let readable = readable.unwrap_or_else(|| panic!("{answer:#}"));
-    assert_eq!((&readable["position"], &readable["records"]), (&5428.into(), &2.into()));
-    let marked = samples().join("marked-controllers/marked-live-voter");
-    assert_eq!(json(&marked)["verdict"], "inconsistent");
+fn a_batch_after_unreadable_bytes_is_listed() {
+    let cluster = cluster_of(&["verify", arg(&case("BR-10-zero-tail/c"))]);
+    let readable = &problems(&cluster)[0]["readable"][0];
+    assert!(readable["position"] == 5428 && readable["records"] == 2, "{cluster}");
 }
 
-/// One segment or snapshot is checked by itself, with the indexes beside it.
 #[test]
-fn a_file_is_checked_by_itself() {
-    let node = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
-    let checkpoint = node.join("00000000000000000158-0000000001.checkpoint");
-    let answer = json(&checkpoint);
-    let checked = &answer["checked"];
-    assert_eq!((&checked["files"], &checked["bytes"], &checked["batches"]), (&1.into(), &5677.into(), &3.into()));
-    assert_eq!(answer["verdict"], "sound");
+fn a_problem_of_the_state_is_not_damage_but_is_mentioned() {
+    let path = case("BR-42-leaderless-partitions");
+    let (audit, verify) = (cluster_of(&["audit", arg(&path)]), cluster_of(&["verify", arg(&path)]));
+    assert!(audit["severity"] == "error" && problems(&audit).iter().all(|problem| problem["damage"] == false));
+    assert_eq!(verify["hidden"], codes(&audit).len() - codes(&verify).len());
+    assert!(super::shows(&kraftlens(["verify", arg(&path)]).out, &problems(&audit)[0]["summary"]));
 }
 
-/// A log without the snapshot that it goes on from: each of thousands of records is about something
-/// unknown. All are accounted for, in few lines.
+/// A segment without the snapshot before it: thousands of its records are about unknown objects.
 #[test]
-fn thousands_of_one_kind_do_not_fill_the_screen() {
-    let folder = tempfile::tempdir().unwrap();
+fn thousands_of_one_kind_are_counted_on_one_screen() {
+    let dir = tempfile::tempdir().unwrap();
     let name = "00000000000000006570.log";
     let log = samples().join("kafka-4.3.1-dynamic/controller-3001/__cluster_metadata-0");
-    std::fs::copy(log.join(name), folder.path().join(name)).unwrap();
-    let ran = kraftlens(["verify", arg(folder.path())]);
+    std::fs::copy(log.join(name), dir.path().join(name)).unwrap();
+    let ran = kraftlens(["verify", arg(dir.path())]);
     assert_eq!(ran.status, 1, "{}", ran.err);
-    assert!(ran.out.lines().count() < 200, "{}", ran.out);
+    assert!(ran.out.lines().count() < 50, "{}", ran.out);
 
-    let number = |text: &str| text.replace(',', "").parse::<u64>().ok();
-    let mut accounted = 0;
-    for line in ran.out.lines() {
-        let words: Vec<_> = line.split_whitespace().collect();
-        accounted += match words.as_slice() {
-            ["WARN" | "ERROR", ..] => 1,
-            ["and", count, "more", "of", ..] => number(count).unwrap(),
-            _ => 0,
-        };
-    }
-    let json = kraftlens(["verify", arg(folder.path()), "--format", "json"]);
-    let answer: Value = serde_json::from_str(&json.out).unwrap();
-    let counts = answer["counts"].as_array().unwrap().iter();
-    let grave = counts.filter(|count| count["severity"] != "info");
-    let all: u64 = grave.map(|count| count["count"].as_u64().unwrap()).sum();
-    assert!(all > 1000, "{all}");
-    assert_eq!(accounted, all, "{}", ran.out);
+    let cluster = cluster_of(&["verify", arg(dir.path())]);
+    let count =
+        |cause: &serde_json::Value| 1 + items(&cause["symptoms"]).len() as u64 + cause["uncounted"].as_u64().unwrap();
+    let reported: u64 = items(&cluster["problems"]).iter().map(count).sum();
+    let log = kraftlens::log::Log::open(dir.path(), &Default::default()).unwrap();
+    let found: u64 = kraftlens::image::State::read(log.into()).problems().counts().map(|(.., count)| count).sum();
+    assert!(found > 1000 && reported >= found, "{reported} of {found}");
 }
 
+/// BR-36: directories that Kafka set apart.
 #[test]
-fn the_first_line_counts_what_is_listed() {
-    let counts = |name| numbers(kraftlens(["verify", arg(&case(name))]).out.lines().next().unwrap());
-    assert_eq!(counts("starts/checkpoint-of-later-epoch"), [1, 8, 3]);
-    assert_eq!(counts("BR-09-checksum-fault"), [1, 4]);
+fn stray_deleted_and_future_directories_are_named() {
+    let ran = kraftlens(["verify", arg(&case("BR-36-disk-against-metadata/data"))]);
+    for name in [
+        "orders-0.26c13a46b2188ad7f01d83e2bfe25a77-stray",
+        "orders-1.099af53f601532dbd31e0ea99ffdeb64-delete",
+        "orders-2.da907a1b8f74e6922d93b025eecfb852-future",
+    ] {
+        assert!(ran.out.contains(name), "{name}: {}", ran.out);
+    }
 }

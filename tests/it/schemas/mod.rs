@@ -269,11 +269,11 @@ fn codes(state: &State) -> Vec<Code> {
 #[test]
 fn a_record_of_a_fork_is_read_shown_counted_and_found_by_name() {
     let here = Setting::of(&[("VaultRecord.json", VAULT_SCHEMA)], &[LEVEL.to_vec(), vault()]);
-    let plain = here.run(&["info", "--all"]);
+    let plain = here.run(&["info", "-v"]);
     assert!(plain.out.contains("unknown type 1000"), "{}", plain.out);
     assert_eq!(here.run(&["ls", "--strict"]).status, 2);
 
-    let info = here.with_schemas(&["info", "--all"]);
+    let info = here.with_schemas(&["info", "-v"]);
     assert_eq!(info.status, 0, "{}", info.err);
     for words in ["VaultRecord", "VaultRecord (1000) versions 0 to 1"] {
         assert!(info.out.contains(words), "{words}: {}", info.out);

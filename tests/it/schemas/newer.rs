@@ -58,7 +58,7 @@ fn a_state_that_lacks_records_says_so_first_until_a_jar_reads_them() {
         assert!(has_facts(&ran.err, &["1 unknown"]), "{words:?}: {}", ran.err);
     }
     let info: serde_json::Value = serde_json::from_str(&here.run(&["info", "--format", "json"]).out).unwrap();
-    let lacks = &info["copies"][0]["incomplete"];
+    let lacks = &info["clusters"][0]["nodes"][0]["incomplete"];
     assert_eq!(lacks["records"], 1);
     assert_eq!(lacks["firstOffset"], 3);
     assert_eq!(lacks["metadataVersion"], 33);

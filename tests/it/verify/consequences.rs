@@ -2,12 +2,11 @@
 //! come to, and whether the rest would load.
 
 use super::inputs::{Folder, codes, level, topic};
-use super::{grave, report, told};
+use super::{Report, grave, report, told};
 use crate::support::{has_facts, project};
 use kraftlens::ids::{Offset, Uuid};
-use kraftlens::problem::{Code, Problem, Severity};
+use kraftlens::problem::{Code, Problem, Severity, StartupEffect};
 use kraftlens::record::record;
-use kraftlens::verify::{Does, Report};
 
 const ERROR: Severity = Severity::Error;
 const WARNING: Severity = Severity::Warning;
@@ -58,8 +57,8 @@ fn what_follows_from_a_batch_that_is_left_out_points_to_it() {
     assert_eq!(follow.rest_loads, None);
     let said = follow.kafka.as_deref().unwrap();
     assert!(said.contains("never reaches"), "{said}");
-    let does: Vec<_> = report.at_start.iter().map(|s| s.does).collect();
-    assert_eq!(does, [Does::CutsLog]);
+    let effects = report.effects();
+    assert_eq!(effects, [StartupEffect::Truncates]);
 }
 
 #[test]
@@ -126,7 +125,10 @@ fn whether_the_rest_loads_is_told_of_each_record() {
         let all = report.problems.kept().iter();
         let found: Vec<_> = all.filter_map(|f| Some((f.place.offset?.0, f.rest_loads?))).collect();
         assert_eq!(found, expected, "{case}:\n{}", told(&report));
-        let step = report.at_start.iter().find(|s| matches!(s.does, Does::StopsAtRecord | Does::StopsReading));
+        let step = report
+            .at_start
+            .iter()
+            .find(|s| matches!(s.effect, StartupEffect::FailsAtRecord | StartupEffect::FailsReading));
         assert_eq!(
             step.and_then(|s| s.place.offset).map(|o| o.0),
             expected.first().map(|e| e.0),
@@ -157,34 +159,34 @@ fn what_kafka_makes_of_a_log() {
             kraftlens::log::writer::seal(&mut folder.segment[batch..end]);
         }
     };
-    let rows: [(&str, Folder, &[Does]); 9] = [
+    let rows: [(&str, Folder, &[StartupEffect]); 9] = [
         ("sound", made(&|_, _| {}), &[]),
         ("an epoch that falls", made(&patched(12, &[0, 0, 0, 0])), &[]),
         ("more offsets than records", made(&patched(23, &[0, 0, 0, 5])), &[]),
-        ("fewer records than counted", made(&patched(57, &[0, 0, 0, 2])), &[Does::StopsReading]),
-        ("more records than counted", made(&patched(57, &[0, 0, 0, 0])), &[Does::StopsReading]),
-        ("gzip that is none", made(&patched(21, &[0, 1])), &[Does::StopsReading]),
-        ("codec 7", made(&patched(21, &[0, 7])), &[Does::StopsReading]),
-        ("a flipped bit", made(&|folder, at| folder.segment[at + 65] ^= 1), &[Does::CutsLog]),
+        ("fewer records than counted", made(&patched(57, &[0, 0, 0, 2])), &[StartupEffect::FailsReading]),
+        ("more records than counted", made(&patched(57, &[0, 0, 0, 0])), &[StartupEffect::FailsReading]),
+        ("gzip that is none", made(&patched(21, &[0, 1])), &[StartupEffect::FailsReading]),
+        ("codec 7", made(&patched(21, &[0, 7])), &[StartupEffect::FailsReading]),
+        ("a flipped bit", made(&|folder, at| folder.segment[at + 65] ^= 1), &[StartupEffect::Truncates]),
         (
             "a cut",
             made(&|folder, _| {
                 let end = folder.segment.len() - 1;
                 folder.segment.truncate(end);
             }),
-            &[Does::CutsLog],
+            &[StartupEffect::Truncates],
         ),
     ];
     for (what, folder, expected) in rows {
         let report = folder.report();
-        let does: Vec<_> = report.at_start.iter().map(|s| s.does).collect();
-        assert_eq!(does, expected, "{what}: {}", told(&report));
+        let effects = report.effects();
+        assert_eq!(effects, expected, "{what}: {}", told(&report));
         assert_eq!(grave(&report).is_empty(), what == "sound", "{what}: {}", told(&report));
     }
     // Magic 3 has no part in the CRC: recovery keeps the batch, and the reader stops at it.
     let folder = made(&|folder, at| folder.segment[at + 16] = 3);
-    let does: Vec<_> = folder.report().at_start.iter().map(|s| s.does).collect();
-    assert_eq!(does, [Does::StopsReading]);
+    let effects = folder.report().effects();
+    assert_eq!(effects, [StartupEffect::FailsReading]);
     // Small files that do not read.
     for (name, text) in [
         ("quorum-state", "{\"leaderId\":"),
@@ -195,8 +197,8 @@ fn what_kafka_makes_of_a_log() {
         let folder = made(&|_, _| {});
         folder.beside(name, text);
         let report = folder.report();
-        let does: Vec<_> = report.at_start.iter().map(|s| s.does).collect();
-        assert_eq!(does, [Does::Refuses], "{name}: {}", told(&report));
+        let effects = report.effects();
+        assert_eq!(effects, [StartupEffect::Refuses], "{name}: {}", told(&report));
     }
 }
 
@@ -221,9 +223,9 @@ fn later_segments_go_with_a_cut() {
         let [step] = &report.at_start[..] else {
             panic!("{}", told(report));
         };
-        assert_eq!(step.does, Does::CutsLog);
+        assert_eq!(step.effect, StartupEffect::Truncates);
         let offsets = step.lost.as_ref().and_then(|lost| lost.offsets);
-        (offsets.map(|(from, to)| (from.0, to.0)), step.words.clone())
+        (offsets.map(|(from, to)| (from.0, to.0)), step.description.clone())
     };
     let mut flipped = whole.clone();
     flipped[at + 65] ^= 1;

@@ -7,9 +7,8 @@ use crate::made::{feature, producer_ids};
 use crate::support::{has_facts, project};
 use kraftlens::ids::{Offset, Uuid};
 use kraftlens::log::writer::control_key;
-use kraftlens::problem::{Code, Severity};
+use kraftlens::problem::{Code, Severity, StartupEffect};
 use kraftlens::record::{fields, record};
-use kraftlens::verify::Does;
 
 fn broker(id: i32, version: i16, directory: u8) -> Vec<u8> {
     record("RegisterBrokerRecord", version)
@@ -72,7 +71,7 @@ fn records_that_stop_a_controller_are_named() {
         let [step] = &report.at_start[..] else {
             panic!("{code}: {:?}", report.at_start);
         };
-        assert_eq!((step.does, step.place.offset), (Does::StopsAtRecord, Some(last)));
+        assert_eq!((step.effect, step.place.offset), (StartupEffect::FailsAtRecord, Some(last)));
     }
 }
 
@@ -119,7 +118,7 @@ fn a_state_that_no_controller_starts_with_is_told() {
         let told = told(&report);
         let found = report.problems.kept().iter().find(|f| f.code == code);
         assert_eq!(found.map(|f| f.severity), Some(Severity::Error), "{told}");
-        let stops = report.at_start.iter().any(|step| step.does == Does::StopsAtState);
+        let stops = report.at_start.iter().any(|step| step.effect == StartupEffect::FailsAfterLoading);
         assert!(stops, "{told}");
     }
 }
@@ -157,7 +156,7 @@ fn a_batch_that_is_applied_twice_stops_a_controller() {
     let [step] = &report.at_start[..] else {
         panic!("{:?}", report.at_start);
     };
-    assert_eq!((step.does, step.place.offset), (Does::StopsAtRecord, Some(Offset(103))));
+    assert_eq!((step.effect, step.place.offset), (StartupEffect::FailsAtRecord, Some(Offset(103))));
 }
 
 /// A change that comes after the removal of its topic names the topic and the record that removed it.
@@ -196,5 +195,5 @@ fn a_directory_is_shared_from_the_record_on_that_names_it() {
     let [stops] = &report.at_start[..] else {
         panic!("{}", told(&report));
     };
-    assert_eq!(stops.place.offset, Some(Offset(4)), "{}", stops.words);
+    assert_eq!(stops.place.offset, Some(Offset(4)), "{}", stops.description);
 }

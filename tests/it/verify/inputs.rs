@@ -1,12 +1,11 @@
 //! Directories made for one check each: what is wrong, and the nearest thing that is not.
 
-use super::{grave, report, told};
+use super::{Report, grave, report, told};
 use crate::support::has_facts;
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::log::writer::{BatchWriter, control_key, segment_name};
 use kraftlens::problem::{Code, Severity};
 use kraftlens::record::record;
-use kraftlens::verify::Report;
 use std::fs;
 use std::path::PathBuf;
 

@@ -2,14 +2,13 @@
 //! what they tell of what is missing. The directory is that of a real node of 4.4.0: snapshots up to offset
 //! 157, and a log up to 235, as the name of its producer state snapshot says.
 
-use super::{grave, report, told};
+use super::{Report, grave, report, told};
 use crate::support::{has_facts, project, samples};
 use kraftlens::ids::Offset;
 use kraftlens::image::State;
 use kraftlens::log::{Log, Options, Trust};
-use kraftlens::problem::{Code, Problem, Severity};
+use kraftlens::problem::{Code, Problem, Severity, StartupEffect};
 use kraftlens::tree::{Secrets, Tree};
-use kraftlens::verify::{Does, Report};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -84,10 +83,6 @@ fn missing(report: &Report) -> &Problem {
     found.unwrap_or_else(|| panic!("{}", told(report)))
 }
 
-fn does(report: &Report) -> Vec<Does> {
-    report.at_start.iter().map(|step| step.does).collect()
-}
-
 #[test]
 fn a_log_that_is_gone_is_missed() {
     let gone = Copy::node().without(&[LOG]).report();
@@ -97,7 +92,7 @@ fn a_log_that_is_gone_is_missed() {
     let lost = problem.lost.as_ref().unwrap();
     assert_eq!(lost.offsets, Some((Offset(158), Offset(235))));
     assert!(gone.is_damaged());
-    assert_eq!(does(&gone), [Does::BeginsLog]);
+    assert_eq!(gone.effects(), [StartupEffect::StartsEmpty]);
 
     // Without the snapshot nothing tells how far it went; that there was one, quorum-state does.
     let less = Copy::node().without(&[LOG, ENDED]).report();
@@ -168,7 +163,7 @@ fn a_damaged_checkpoint_is_passed_over_for_others_that_lead_to_the_same_state() 
             .iter()
             .filter(|f| f.code == Code::CrcMismatch && f.place.file.as_ref().is_some_and(|f| f.ends_with(NEWEST)));
         assert_eq!(newest.count(), 1, "{}", told(&report));
-        assert!(does(&report).contains(&Does::StopsLoading));
+        assert!(report.effects().contains(&StartupEffect::FailsLoading));
     }
 }
 

@@ -1,4 +1,4 @@
-//! `verify`: every kind of damage at its place, and nothing on what is sound.
+//! The checks of a node's metadata files: every kind of damage at its place, and nothing on what is sound.
 
 mod checkpoints;
 mod consequences;
@@ -11,14 +11,42 @@ mod replay;
 mod starts;
 
 use crate::support::{project, samples, trees};
-use kraftlens::log::Options;
-use kraftlens::problem::{Code, Problem, Severity};
-use kraftlens::verify::{Report, Role, verify};
+use kraftlens::evidence::Node;
+use kraftlens::log::{Log, Options};
+use kraftlens::predict::{Startup, StartupEvent};
+use kraftlens::problem::{Code, Problem, Problems, Severity, StartupEffect};
+use kraftlens::verify::check_every_record;
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::Arc;
+
+/// What the checks find in a directory, before a diagnosis ranks it, and what Kafka would do with it.
+struct Report {
+    problems: Problems,
+    at_start: Vec<StartupEvent>,
+    batches: usize,
+}
+
+impl Report {
+    fn is_sound(&self) -> bool {
+        self.problems.worst() <= Some(Severity::Info)
+    }
+
+    fn is_damaged(&self) -> bool {
+        self.problems.is_damaged()
+    }
+
+    fn effects(&self) -> Vec<StartupEffect> {
+        self.at_start.iter().map(|event| event.effect).collect()
+    }
+}
 
 fn report(path: &Path) -> Report {
-    verify(path, &Options::default(), &mut |_| {}).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+    let log = Log::open(path, &Options::default()).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    let node = Node::from_log(Arc::new(log));
+    let mut problems = node.problems().clone();
+    problems.extend(check_every_record(&node.log).beyond(&problems));
+    Report { problems, at_start: Startup::predict(&node).events, batches: node.log.batch_count() }
 }
 
 /// What was found, with byte and offset; -1 where there is none.
@@ -62,7 +90,7 @@ fn nothing_grave_is_found_on_what_kafka_wrote() {
         }
         let report = report(&path);
         assert!(report.is_sound(), "{}:\n{}", path.display(), told(&report));
-        assert!(report.totals().records > 0, "{}", path.display());
+        assert!(report.batches > 0, "{}", path.display());
         checked += 1;
     }
     assert!(checked > 15, "{checked} samples");
@@ -177,33 +205,7 @@ fn every_case_gives_its_problems_and_no_others() {
         let expected = row.map_or(&[][..], |row| row.1);
         let report = report(folder);
         assert_eq!(found(&report), expected, "{}:\n{}", case.display(), told(&report));
-        assert_eq!(report.is_sound(), grave(&report).is_empty());
     }
     assert_eq!(met, CASES.len(), "every row is a case");
     assert!(folders.len() > 55, "{} folders", folders.len());
-}
-
-/// Sizes are those of the directory, counts those of Kafka's dump of the same files.
-#[test]
-fn what_was_checked_is_counted() {
-    let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    let report = report(&node);
-    let bytes: u64 = report.checked().map(|f| f.path.metadata().unwrap().len()).sum();
-    assert_eq!(report.totals().bytes, bytes);
-    let passed: Vec<_> = report.files.iter().filter(|f| matches!(f.role, Role::IgnoredFile(_))).collect();
-    assert!(!passed.is_empty(), "checkpoints that the state does not rest on are checked");
-    assert!(passed.iter().all(|f| f.records > 0));
-    let goldens = crate::support::files("dump.txt");
-    let (mut batches, mut records) = (0, 0);
-    for file in report.files.iter().filter(|f| f.batches > 0) {
-        let golden = goldens.iter().find(|g| g.sample == *file.path);
-        let golden = golden.unwrap_or_else(|| panic!("a dump of {}", file.path.display()));
-        let lines = golden.text();
-        let dumped = lines.lines().filter(|l| l.starts_with("baseOffset: ")).count();
-        assert_eq!(file.batches, dumped as u64, "{}", golden.name());
-        batches += file.batches;
-        records += file.records;
-    }
-    let totals = report.totals();
-    assert_eq!((totals.batches, totals.records), (batches, records));
 }

@@ -2,9 +2,8 @@
 //! was started on each.
 
 use super::inputs::{Folder, level};
-use super::told;
-use kraftlens::problem::{Code, Severity};
-use kraftlens::verify::{Does, Report};
+use super::{Report, told};
+use kraftlens::problem::{Code, Severity, StartupEffect};
 
 fn with(name: &str, bytes: &[u8]) -> Report {
     let mut folder = Folder::new();
@@ -14,7 +13,7 @@ fn with(name: &str, bytes: &[u8]) -> Report {
 }
 
 fn refused(report: &Report) -> bool {
-    report.at_start.iter().any(|step| step.does == Does::Refuses)
+    report.at_start.iter().any(|step| step.effect == StartupEffect::Refuses)
 }
 
 /// `NumberFormatException` and `StringIndexOutOfBoundsException` of `LogLoader` and `Snapshots.parse`.
@@ -55,7 +54,7 @@ fn a_segment_under_a_short_name_is_not_found() {
     let found = report.problems.kept().iter().find(|f| f.code == Code::MisnamedFile);
     let found = found.unwrap_or_else(|| panic!("{}", told(&report)));
     assert_eq!(found.severity, Severity::Warning);
-    assert_eq!(found.fixes[0].action, "name it 00000000000000000002.log");
+    assert!(found.rename.as_ref().unwrap().1.ends_with("00000000000000000002.log"));
     assert!(!refused(&report));
 }
 
@@ -93,8 +92,8 @@ fn a_segment_of_zero_bytes_is_a_loss() {
     let [cut] = &report.at_start[..] else {
         panic!("{:?}", report.at_start);
     };
-    assert_eq!(cut.does, Does::CutsLog);
-    assert!(cut.words.contains("new node"), "{}", cut.words);
+    assert_eq!(cut.effect, StartupEffect::Truncates);
+    assert!(cut.description.contains("new node"), "{}", cut.description);
 }
 
 /// "Batch must contain at least one record"; one that counts fewer than it has is read as far as it counts.
@@ -104,6 +103,6 @@ fn a_batch_without_records_stops_the_reader() {
     folder.data(1, &[level()]);
     folder.data(1, &[]);
     let report = folder.report();
-    let steps: Vec<_> = report.at_start.iter().map(|step| step.does).collect();
-    assert_eq!(steps, [Does::StopsReading], "{}", told(&report));
+    let effects = report.effects();
+    assert_eq!(effects, [StartupEffect::FailsReading], "{}", told(&report));
 }

@@ -2,26 +2,24 @@
 
 use super::inputs::{Folder, TIME, level, topic};
 use super::{report, told};
-use crate::support::{has_facts, project, samples, walk};
-use kraftlens::ids::{Epoch, Uuid};
-use kraftlens::log::Options;
+use crate::assessed::{assess_path, case};
+use crate::support::{has_facts, samples};
+use kraftlens::ids::{Epoch, Offset, Uuid};
+use kraftlens::image::State;
 use kraftlens::log::writer::CheckpointWriter;
-use kraftlens::problem::{Code, Problem, Problems, Severity};
+use kraftlens::log::{Base, Log, Options};
+use kraftlens::problem::{Code, Problem, Severity};
 use kraftlens::record::record;
-use kraftlens::verify::{Proof, Verdict, prove};
+use kraftlens::verify::check_snapshot;
 use std::fs;
 use std::path::Path;
+use std::sync::Arc;
 
-fn proved(path: &Path) -> (Vec<Proof>, Problems) {
-    let mut problems = Problems::default();
-    let proofs = prove(path, &Options::default(), usize::MAX, &mut problems)
-        .unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-    (proofs, problems)
-}
-
-fn differing(problems: &Problems) -> impl Iterator<Item = &Problem> {
-    let all = problems.kept().iter();
-    all.filter(|problem| problem.code == Code::SnapshotDiffers)
+/// What the diagnosis finds between a directory's newest snapshot and its log.
+fn differences(path: &Path) -> Vec<Problem> {
+    let answer = assess_path(path);
+    let all = answer.diagnosis.causes.iter().flat_map(|cause| cause.problems());
+    all.filter(|problem| problem.code == Code::SnapshotDiffers).cloned().collect()
 }
 
 /// Snapshots of 3.3.2, 3.9.2, 4.3.1 and 4.4.0 beside the log that their nodes wrote them from.
@@ -41,48 +39,37 @@ fn checkpoints_of_real_nodes_are_what_their_logs_give() {
         ("kafka-4.4.0-dynamic/controller-3002", 0),
         ("kafka-4.4.0-dynamic/controller-3003", 0),
     ] {
-        let (proofs, problems) = proved(&samples().join(node));
-        let is = |want: fn(&Verdict) -> bool| proofs.iter().filter(|p| want(&p.verdict)).count();
-        assert_eq!(is(|v| matches!(v, Verdict::Unproven(_))), unproven, "{node}");
-        assert_eq!(is(|v| matches!(v, Verdict::Differs { .. })), 0, "{node}: {problems:?}");
-        assert!(problems.is_empty(), "{node}: {problems:?}");
+        let log = Log::open(&samples().join(node), &Options::default()).unwrap();
         // Every snapshot of the directory but those that `format` wrote.
-        let files = walk(&samples().join(node)).into_iter().filter(|file| {
-            let name = file.file_name().unwrap().to_str().unwrap();
-            name.ends_with(".checkpoint") && name > "00000000000000000001" && name < "b"
-        });
-        let files = files.count();
-        assert!(files > unproven, "{node}");
-        assert_eq!(is(|v| matches!(v, Verdict::Equal { .. })) + unproven, files, "{node}");
+        let ends =
+            log.snapshot_paths().filter_map(|path| path.file_name()?.to_str()?.get(..20)?.parse().ok().map(Offset));
+        let ends: Vec<_> = ends.filter(|end| end.0 > 0).collect();
+        let mut compared = 0;
+        for end in &ends {
+            let open = |base| Arc::new(log.again(Some(end.plus(-1)), base).unwrap());
+            let (earliest, newest) = (open(Base::Earliest), open(Base::Newest));
+            assert_eq!(newest.apply_from(), *end, "{node}");
+            compared += usize::from(earliest.apply_from() < *end);
+            let problems = check_snapshot(&State::read(earliest), &State::read(newest));
+            assert!(problems.is_empty(), "{node}: {problems:?}");
+        }
+        assert!(compared > 0 && compared + unproven == ends.len(), "{node}: {compared} of {ends:?}");
     }
 }
 
 #[test]
 fn controllers_that_a_checkpoint_lost_are_named() {
-    let case = project().join("tests/cases/BR-29-checkpoint-lost-controllers");
-    for (folder, severity, unexplained, explained) in [
-        ("level-16", Severity::Error, 3, 0),
-        // A snapshot of that level cannot hold them.
-        ("level-14", Severity::Info, 0, 3),
-    ] {
-        let path = case.join(folder);
-        let (proofs, problems) = proved(&path);
-        let [proof] = &proofs[..] else {
-            panic!("{proofs:?}");
-        };
-        let Verdict::Differs { from, unexplained: no_cause, explained: cause } = proof.verdict else {
-            panic!("{proof:?}");
-        };
-        assert_eq!((proof.end.0, proof.epoch.0, from.0), (80, 1, 0));
-        assert_eq!((no_cause, cause), (unexplained, explained), "{folder}");
-        for (controller, found) in (1..=3).zip(differing(&problems)) {
-            let object = format!("/image/cluster/controllers/{controller} is in the log");
-            assert!(found.summary.starts_with(&object), "{}", found.summary);
+    // A snapshot of level 14 cannot hold them.
+    for (folder, severity) in [("level-16", Severity::Warning), ("level-14", Severity::Info)] {
+        let path = case("BR-29-checkpoint-lost-controllers").join(folder);
+        let found = differences(&path);
+        assert_eq!(found.len(), 3, "{folder}: {found:?}");
+        for (controller, found) in (1..=3).zip(found) {
+            assert!(has_facts(&found.summary, &["controller", &controller.to_string()]), "{}", found.summary);
             assert_eq!(found.severity, severity);
             let (place, _) = found.other.as_ref().unwrap();
             assert_eq!(place.offset.unwrap().0, 4 + controller);
         }
-        assert_eq!(problems.kept().len(), 3);
         // Nothing says that the log is damaged.
         assert!(report(&path).is_sound());
     }
@@ -145,7 +132,7 @@ fn what_kafkas_writer_drops_is_told_from_what_is_wrong() {
     let with_elr = || partition(vec![1], Some(vec![2]));
     let without = || partition(vec![1], None);
     let elr_on = || feature("eligible.leader.replicas.version", 1);
-    let object = "/image/topics/byName/orders/0";
+    let object = "orders-0";
     for (log, checkpoint, expected) in [
         (vec![orders(), with_elr()], vec![orders(), with_elr()], None),
         (vec![orders(), with_elr()], vec![orders(), without()], Some((Severity::Info, object, "elr 2", "elr none"))),
@@ -177,16 +164,10 @@ fn what_kafkas_writer_drops_is_told_from_what_is_wrong() {
         ),
     ] {
         let folder = folder(&log, &checkpoint);
-        let (proofs, problems) = proved(&folder.path());
-        let words = format!("{problems:?}");
-        let Some((severity, object, before, after)) = expected else {
-            let from = kraftlens::ids::Offset(0);
-            assert_eq!(proofs[0].verdict, Verdict::Equal { from }, "{words}");
-            continue;
-        };
-        let [found] = &differing(&problems).collect::<Vec<_>>()[..] else {
-            panic!("{words}");
-        };
+        let all = differences(&folder.path());
+        let words = format!("{all:?}");
+        assert_eq!(all.len(), usize::from(expected.is_some()), "{words}");
+        let (Some((severity, object, before, after)), Some(found)) = (expected, all.first()) else { continue };
         assert_eq!(found.severity, severity, "{words}");
         assert!(found.summary.contains(object), "{words}");
         let says = |text: &Option<String>, part: &str| {
@@ -197,33 +178,20 @@ fn what_kafkas_writer_drops_is_told_from_what_is_wrong() {
     }
 }
 
-/// What cannot be proved is said, with the reason, and is no fault.
 #[test]
-fn what_cannot_be_proved_is_no_fault() {
+fn a_snapshot_that_cannot_be_compared_does_not_differ() {
     let log = [topic("orders", 7)];
+    // The snapshot by itself, and beyond the end of its log.
     let whole = folder(&log, &log);
     let name = format!("{:020}-0000000001.checkpoint", 3);
     let file = whole.path().join(&name);
-    let why = |path: &Path| {
-        let (proofs, problems) = proved(path);
-        assert!(problems.is_empty(), "{problems:?}");
-        let [Proof { verdict: Verdict::Unproven(why), .. }] = &proofs[..] else {
-            panic!("{proofs:?}");
-        };
-        why.clone()
-    };
-    assert!(why(&file).contains("without its directory"));
+    assert_eq!(differences(&file), []);
     fs::rename(&file, whole.path().join(name.replace('3', "9"))).unwrap();
-    assert!(has_facts(&why(&whole.path()), &["ends", "3"]));
+    assert_eq!(differences(&whole.path()), []);
     // A damaged log may lack what the snapshot has.
     let damaged = folder(&log, &log);
-    let segment = damaged.path().join("00000000000000000000.log");
-    let mut bytes = fs::read(&segment).unwrap();
-    let at = damaged.segment.len() - 150;
-    bytes[at] ^= 1;
-    fs::write(&segment, bytes).unwrap();
-    let (_, problems) = proved(&damaged.path());
-    let found = differing(&problems).next().unwrap();
-    let (_, why) = found.because.as_ref().unwrap();
-    assert!(why.contains("the log is damaged"), "{why}");
+    let mut bytes = damaged.segment.clone();
+    bytes[damaged.segment.len() - 150] ^= 1;
+    fs::write(damaged.path().join("00000000000000000000.log"), bytes).unwrap();
+    assert_eq!(differences(&damaged.path()), []);
 }

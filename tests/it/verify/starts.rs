@@ -2,12 +2,11 @@
 //! 4.4.0 did with each: whether it came up, and where its log went on.
 
 use super::inputs::{TIME, leader_change, level, topic};
-use super::{report, told};
+use super::{Report, report, told};
 use kraftlens::ids::{Epoch, Offset};
 use kraftlens::log::writer::{BatchWriter, CheckpointWriter, control_key, segment_name};
 use kraftlens::log::{Log, Options, Trust};
-use kraftlens::problem::Code;
-use kraftlens::verify::{Does, Report};
+use kraftlens::problem::{Code, StartupEffect};
 use std::fs;
 use std::path::PathBuf;
 
@@ -80,10 +79,6 @@ impl Node {
     }
 }
 
-fn does(report: &Report) -> Vec<Does> {
-    report.at_start.iter().map(|step| step.does).collect()
-}
-
 /// How long the batch is that begins a file, or follows that many bytes.
 fn length(bytes: &[u8], at: usize) -> usize {
     let size = &bytes[at + 8..at + 12];
@@ -91,11 +86,11 @@ fn length(bytes: &[u8], at: usize) -> usize {
 }
 
 #[track_caller]
-fn expect(damage: impl FnOnce(&Node), expected: &[Does], goes_on: i64) -> Report {
+fn expect(damage: impl FnOnce(&Node), expected: &[StartupEffect], goes_on: i64) -> Report {
     let node = Node::new();
     damage(&node);
     let report = report(&node.path(""));
-    assert_eq!(does(&report), expected, "{}", told(&report));
+    assert_eq!(report.effects(), expected, "{}", told(&report));
     assert_eq!(node.goes_on(), goes_on, "{}", told(&report));
     report
 }
@@ -116,7 +111,7 @@ fn a_checkpoint_without_its_first_data_stops_a_node() {
                 bytes.truncate(header + keep);
             });
         };
-        expect(cut, &[Does::StopsLoading], 6);
+        expect(cut, &[StartupEffect::FailsLoading], 6);
     }
     // Without its footer alone it has all of the state.
     let cut = |node: &Node| {
@@ -125,7 +120,7 @@ fn a_checkpoint_without_its_first_data_stops_a_node() {
             bytes.truncate(header + length(bytes, header));
         });
     };
-    expect(cut, &[Does::LoadsPart], 6);
+    expect(cut, &[StartupEffect::LoadsPartialSnapshot], 6);
 }
 
 /// Fewer bytes than the offset and the size of a batch, or than a batch announces, are the end of a snapshot.
@@ -133,11 +128,11 @@ fn a_checkpoint_without_its_first_data_stops_a_node() {
 fn few_bytes_behind_a_checkpoint_are_not_read() {
     for (tail, expected) in [
         (vec![0; 11], &[][..]),
-        (vec![0; 12], &[Does::StopsLoading]),
+        (vec![0; 12], &[StartupEffect::FailsLoading]),
         (vec![1; 17], &[]),
         // A magic that is none.
-        (vec![3; 17], &[Does::StopsLoading]),
-        (vec![0xff; 17], &[Does::StopsLoading]),
+        (vec![3; 17], &[StartupEffect::FailsLoading]),
+        (vec![0xff; 17], &[StartupEffect::FailsLoading]),
     ] {
         expect(|node| node.edit(NEWEST, |bytes| bytes.extend(&tail)), expected, 6);
     }
@@ -152,7 +147,7 @@ fn of_the_checkpoints_only_the_newest_stops_a_node() {
         }
     };
     expect(twice(OLDER), &[], 6);
-    expect(twice(NEWEST), &[Does::StopsAtRecord], 6);
+    expect(twice(NEWEST), &[StartupEffect::FailsAtRecord], 6);
 }
 
 /// "First control record is not a snapshot header".
@@ -161,12 +156,13 @@ fn a_segment_is_no_checkpoint() {
     let damage = |node: &Node| {
         fs::copy(node.path(SEGMENTS[0]), node.path(NEWEST)).unwrap();
     };
-    expect(damage, &[Does::StopsLoading], 6);
+    expect(damage, &[StartupEffect::FailsLoading], 6);
 }
 
 #[test]
 fn a_segment_that_is_none_ends_the_log() {
-    let report = expect(|node| node.write(SEGMENTS[1], "1\n0\n1 0\n"), &[Does::CutsLog, Does::DropsLog], 5);
+    let report =
+        expect(|node| node.write(SEGMENTS[1], "1\n0\n1 0\n"), &[StartupEffect::Truncates, StartupEffect::DropsLog], 5);
     // The snapshot has what was before.
     let lost = report.at_start[0].lost.as_ref().unwrap();
     assert_eq!(lost.offsets, Some((Offset(5), Offset(5))));
@@ -196,7 +192,7 @@ fn a_segment_whose_last_batch_is_not_its_end_is_read_for_ever() {
             bytes.rotate_left(first);
         });
     };
-    expect(damage, &[Does::StopsReading], 6);
+    expect(damage, &[StartupEffect::FailsReading], 6);
 }
 
 /// "Can't create a new in-memory snapshot at epoch 8 because there is already a snapshot with epoch 40".
@@ -206,7 +202,7 @@ fn a_checkpoint_beyond_a_later_epoch_keeps_a_controller_from_leading() {
         node.rename(NEWEST, "00000000000000000040-0000000001.checkpoint");
         node.write(SEGMENTS[2], batch(5, 2, &[topic("d", 4)]));
     };
-    let report = expect(damage, &[Does::StopsAtState], 40);
+    let report = expect(damage, &[StartupEffect::FailsAfterLoading], 40);
     let words = told(&report);
     assert!(!words.contains("by its name"), "{words}");
 }
@@ -219,7 +215,7 @@ fn a_log_that_lost_its_beginning_stops_a_node() {
         fs::remove_file(node.path(NEWEST)).unwrap();
         node.write(SEGMENTS[0], "");
     };
-    expect(damage, &[Does::StopsAtRecord], 6);
+    expect(damage, &[StartupEffect::FailsAtRecord], 6);
 }
 
 /// Epochs of batches are not under their CRC. The log kept its latest one, and was not dropped.
@@ -232,7 +228,7 @@ fn a_batch_with_an_earlier_epoch_does_not_cost_the_log() {
 /// The index of a segment takes the last offsets of batches.
 #[test]
 fn a_segment_may_be_named_by_any_offset_of_its_first_batch() {
-    for (to, expected) in [(3, &[][..]), (4, &[Does::Refuses])] {
+    for (to, expected) in [(3, &[][..]), (4, &[StartupEffect::Refuses])] {
         expect(|node| node.rename(SEGMENTS[1], &segment_name(Offset(to))), expected, 6);
     }
 }
@@ -241,7 +237,7 @@ fn a_segment_may_be_named_by_any_offset_of_its_first_batch() {
 #[test]
 fn a_segment_that_waits_takes_the_place_of_others() {
     let swap = |node: &Node| node.write("00000000000000000002.log.swap", batch(2, 1, &[topic("e", 5)]));
-    expect(swap, &[Does::SwapsSegment], 6);
+    expect(swap, &[StartupEffect::SwapsSegment], 6);
     let cleaned = |node: &Node| {
         swap(node);
         node.write("00000000000000000002.log.cleaned", "");
@@ -253,7 +249,7 @@ fn a_segment_that_waits_takes_the_place_of_others() {
 #[test]
 fn a_log_dir_without_its_identity_does_not_start() {
     let beside = |node: &Node, name: &str| fs::write(node.0.path().join(name), "").unwrap();
-    expect(|node| beside(node, ".lock"), &[Does::Refuses], 6);
+    expect(|node| beside(node, ".lock"), &[StartupEffect::Refuses], 6);
     let both = |node: &Node| {
         beside(node, ".lock");
         let identity = "version=1\nnode.id=1\ncluster.id=c\n";
@@ -270,6 +266,6 @@ fn a_record_that_recovery_cuts_off_stops_nobody() {
             *bytes.last_mut().unwrap() ^= u8::from(is_cut_off);
             bytes.extend(batch(6, 1, &[vec![1, 99, 0, 0]]));
         });
-        assert_eq!(does(&report(&node.path(""))).contains(&Does::StopsReading), !is_cut_off);
+        assert_eq!(report(&node.path("")).effects().contains(&StartupEffect::FailsReading), !is_cut_off);
     }
 }

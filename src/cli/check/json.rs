@@ -1,0 +1,262 @@
+//! The one JSON document of `info`, `audit`, `verify` and `compare`, and its problems as rows.
+
+use super::Report;
+use crate::cli::console::Console;
+use crate::cli::json;
+use crate::cli::list::ListFormat;
+use crate::cli::outcome::Failure;
+use crate::cli::sheet::{Column, Page, Sheet};
+use crate::diagnosis::{Backup, Cause, Scope, Situation};
+use crate::evidence::{Fork, History, IdCollision, NodeRef, Subject};
+use crate::ids::{NodeId, Offset, Uuid};
+use crate::log_dirs::{Missing, TopicId};
+use crate::model::Type;
+use crate::page::roles;
+use crate::plan::{Assessment, Safety, Step};
+use crate::predict::{Loss, StartupEvent};
+use crate::problem::{Problem, Severity};
+use serde::Serialize;
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Document<'a> {
+    clusters: Vec<Cluster<'a>>,
+    /// Clusters that share a cluster.id.
+    collisions: &'a [IdCollision],
+    /// Paths that may hold a node, but could not be read, each with the reason.
+    unreadable: Vec<String>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+struct Cluster<'a> {
+    id: Option<&'a str>,
+    /// The first line of `info`.
+    headline: String,
+    /// That of the worst selected problem; null if there is no warning or error.
+    severity: Option<Severity>,
+    #[serde(flatten)]
+    situation: &'a Situation,
+    /// What the command selects, worst first, including info-level notes.
+    problems: Vec<CauseEntry<'a>>,
+    /// How many warnings and errors the command or its filters leave out.
+    hidden: usize,
+    /// How many objects and places the baseline accepts.
+    accepted: u64,
+    plan: Plan<'a>,
+    /// What the files could not show.
+    not_seen: &'a [String],
+    /// The index of the copy to keep. The state of the cluster is read from it.
+    best: NodeRef,
+    /// Empty if they are unknown.
+    voters: Vec<NodeId>,
+    /// Voters of which no disk is here.
+    absent_voters: Vec<NodeId>,
+    histories: &'a [History],
+    forks: &'a [Fork],
+    /// Other fields refer to these by index.
+    nodes: Vec<Node<'a>>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct CauseEntry<'a> {
+    problem: &'a Problem,
+    scope: Scope,
+    /// Where it was found; empty for a problem of the cluster's state.
+    nodes: &'a [NodeRef],
+    /// Problems that follow from it, or repeat it in another place.
+    symptoms: &'a [Problem],
+    /// How many more of them were counted, but not kept.
+    uncounted: u64,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Plan<'a> {
+    safety: Safety,
+    /// What the steps lose. If the plan is not to start, what even the best start would lose.
+    loss: &'a Loss,
+    steps: Vec<StepEntry<'a>>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct StepEntry<'a> {
+    /// For people.
+    text: String,
+    #[serde(flatten)]
+    step: &'a Step,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+struct Node<'a> {
+    #[serde(flatten)]
+    subject: Subject,
+    /// `controller`, `broker` or both, from registrations and voters.
+    roles: Vec<&'static str>,
+    /// Where its log ends once Kafka has opened it, exclusive.
+    log_end: Offset,
+    /// What Kafka does at its next start, besides loading.
+    at_start: &'a [StartupEvent],
+    backup: Backup,
+    /// The path of its server.properties.
+    config: Option<String>,
+    log_dirs: Vec<LogDir<'a>>,
+    /// Replicas of this broker that have no directory.
+    missing_replicas: &'a [Missing],
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+struct LogDir<'a> {
+    path: String,
+    /// From its meta.properties, like the next two fields.
+    cluster_id: Option<&'a str>,
+    node_id: Option<i32>,
+    directory_id: Option<Uuid>,
+    partitions: Vec<PartitionDir<'a>>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+struct PartitionDir<'a> {
+    name: &'a str,
+    topic_id: Option<Uuid>,
+    /// How it fits the metadata.
+    class: &'static str,
+    /// What the broker does with it.
+    at_start: &'static str,
+}
+
+impl<'a> CauseEntry<'a> {
+    fn new(Cause { problem, scope, nodes, symptoms, uncounted }: &'a Cause) -> Self {
+        Self { problem, scope: *scope, nodes, symptoms, uncounted: *uncounted }
+    }
+}
+
+impl<'a> Cluster<'a> {
+    fn new(report: &'a Report<'_>, one: &'a Assessment) -> Self {
+        let Assessment { cluster, diagnosis, plan } = one;
+        let causes = report.selected(one).map(|(_, cause)| cause);
+        let steps = plan.steps.iter().map(|step| StepEntry { text: step.describe(cluster), step }).collect();
+        Self {
+            id: cluster.id(),
+            headline: one.headline(),
+            severity: causes.clone().filter(|cause| cause.needs_action()).map(|cause| cause.problem.severity).max(),
+            situation: &diagnosis.situation,
+            hidden: diagnosis.problems().count() - causes.clone().filter(|cause| cause.needs_action()).count(),
+            accepted: report.accepted(one),
+            problems: causes.map(CauseEntry::new).collect(),
+            plan: Plan { safety: plan.safety, loss: &plan.loss, steps },
+            not_seen: &diagnosis.not_seen,
+            best: cluster.best,
+            voters: cluster.voters().ids,
+            absent_voters: cluster.absent_voters(),
+            histories: &cluster.histories,
+            forks: &cluster.forks,
+            nodes: cluster.refs().map(|index| Node::new(one, index)).collect(),
+        }
+    }
+}
+
+impl<'a> Node<'a> {
+    fn new(Assessment { cluster, diagnosis, .. }: &'a Assessment, index: NodeRef) -> Self {
+        let (node, disks, startup) = (&cluster.nodes[index], &diagnosis.disks[index], &diagnosis.startups[index]);
+        let log_dirs = node.log_dirs.iter().zip(&disks.judgements).map(|(dir, judgements)| {
+            let partitions = dir.folders.iter().zip(judgements).map(|(found, judgement)| PartitionDir {
+                name: &found.name,
+                topic_id: if let TopicId::Of(id) = found.topic_id { Some(id) } else { None },
+                class: judgement.class.name(),
+                at_start: judgement.at_start.name(),
+            });
+            LogDir {
+                path: dir.path.to_string_lossy().into_owned(),
+                cluster_id: dir.properties().and_then(|file| file.cluster_id.as_deref()),
+                node_id: dir.node(),
+                directory_id: dir.id(),
+                partitions: partitions.collect(),
+            }
+        });
+        let has_partitions = node.log_dirs.iter().any(|dir| !dir.folders.is_empty());
+        Self {
+            subject: Subject { node_id: node.id(), ..Subject::of(node.state(), node.path()) },
+            roles: roles(node, cluster.best_node().state().image()),
+            log_end: startup.log_end.1,
+            at_start: &startup.events,
+            backup: Backup::of(node.state()),
+            config: node.config.as_ref().map(|file| file.path.to_string_lossy().into_owned()),
+            log_dirs: log_dirs.collect(),
+            missing_replicas: if has_partitions { &disks.missing } else { &[] },
+        }
+    }
+}
+
+pub(super) fn print(report: &Report<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
+    let clusters = report.clusters.iter().map(|one| Cluster::new(report, one)).collect();
+    let unreadable = report.unreadable.iter().map(ToString::to_string).collect();
+    json::print(&Document { clusters, collisions: &report.collisions, unreadable }, console)
+}
+
+/// One row of `-o jsonl`.
+#[derive(Serialize)]
+struct Line<'a> {
+    cluster: Option<&'a str>,
+    /// The ids of the nodes on which it was found.
+    nodes: Vec<NodeId>,
+    /// The code of the problem that this one is a symptom of.
+    cause: Option<&'static str>,
+    #[serde(flatten)]
+    problem: &'a Problem,
+}
+
+fn lines<'a>(report: &'a Report<'_>) -> impl Iterator<Item = Line<'a>> {
+    report.causes().flat_map(|(cluster, cause)| {
+        cause.problems().enumerate().map(move |(index, problem)| Line {
+            cluster: cluster.id(),
+            nodes: cause.nodes.iter().filter_map(|&node| cluster.nodes[node].id()).collect(),
+            cause: (index > 0).then_some(cause.problem.code.as_str()),
+            problem,
+        })
+    })
+}
+
+pub(super) fn print_lines(report: &Report<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
+    Ok(lines(report).try_for_each(|line| json::line(&line, console.out))?)
+}
+
+pub(super) fn print_csv(report: &Report<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
+    let lines: Vec<Line<'_>> = lines(report).collect();
+    let text =
+        ["cluster", "nodes", "severity", "code", "cause", "summary", "file"].map(|name| Column(name, Type::Text));
+    let columns = [text.as_slice(), &[Column("offset", Type::Number)]].concat();
+    let write = |page: &mut Page<'_>| {
+        while let Some(Line { cluster, nodes, cause, problem }) = page.next(&lines) {
+            page.cell(|to| to.put(*cluster));
+            page.cell(|to| to.put(nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")));
+            page.cell(|to| to.put(problem.severity.to_string()));
+            page.cell(|to| to.put(problem.code.as_str()));
+            page.cell(|to| to.put(*cause));
+            page.cell(|to| to.put(&*problem.summary));
+            page.cell(|to| to.put(problem.place.file.as_ref().map(|file| file.to_string_lossy())));
+            page.cell(|to| to.put(problem.place.offset));
+        }
+    };
+    Sheet { format: ListFormat::Csv, document: ["", ""], columns: &columns, reveal: false }.print(
+        lines.len(),
+        &write,
+        console,
+    )?;
+    Ok(())
+}
+
+#[cfg(test)]
+#[test]
+fn the_schema_is_that_of_the_types() {
+    crate::cli::schemas::held_for::<Document<'static>>("audit", "info|audit|verify|compare");
+}

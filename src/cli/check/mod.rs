@@ -1,0 +1,198 @@
+//! `info`, `audit`, `verify` and `compare`. They make the same call, and differ only in what they select and show.
+
+mod args;
+mod json;
+mod junit;
+mod sarif;
+mod text;
+
+pub(crate) use args::{AuditArgs, CompareArgs, InfoArgs, VerifyArgs};
+
+use super::common::Common;
+use super::console::Console;
+use super::fail_on::FailOn;
+use super::outcome::{Answer, Failure, Outcome, complain, usage};
+use super::progress::Passes;
+use crate::diagnosis::{Cause, DiagnoseOptions, Filter, Scope, diagnose};
+use crate::error::Error;
+use crate::evidence::{Cluster, Evidence, IdCollision, collect};
+use crate::image::State;
+use crate::log::ServerProperties;
+use crate::plan::{Assessment, assess};
+use args::{Format, Shared};
+use std::path::{Path, PathBuf};
+
+/// How many unreadable paths are listed individually.
+const MAX_ERRORS: usize = 20;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Command {
+    Info,
+    Audit,
+    Verify,
+    Compare,
+}
+
+/// What a command asks for.
+struct Request<'a> {
+    command: Command,
+    shared: &'a Shared,
+    options: DiagnoseOptions,
+    filter: Filter,
+    fail_on: FailOn,
+}
+
+/// The answer for all clusters in the paths.
+struct Report<'a> {
+    request: &'a Request<'a>,
+    clusters: Vec<Assessment>,
+    collisions: Vec<IdCollision>,
+    unreadable: Vec<Error>,
+}
+
+impl<'a> Request<'a> {
+    fn new(command: Command, shared: &'a Shared, scopes: &[Scope]) -> Self {
+        let options = DiagnoseOptions { exhaustive: command == Command::Verify, ..DiagnoseOptions::default() };
+        let fail_on = shared.fail_on.unwrap_or(if command == Command::Info { FailOn::Never } else { FailOn::Warning });
+        Self { command, shared, options, filter: Filter { scopes: scopes.to_vec(), ..Filter::default() }, fail_on }
+    }
+
+    fn assess(&self, common: &Common) -> Result<Report<'_>, Failure> {
+        let configs = super::given::node_files(&self.shared.server_properties)?;
+        let Evidence { clusters, collisions, mut unreadable, ignored } = gather(&self.shared.paths, &configs, common)?;
+        if clusters.is_empty() && unreadable.len() == 1 {
+            return Err(unreadable.remove(0).into());
+        }
+        ignored.iter().for_each(|error| common.note(format!("ignored {error}")));
+        let progress = Passes::new("checking", &common.stop);
+        let clusters = clusters.into_iter().map(|cluster| assess(cluster, &self.options, &progress));
+        let clusters = clusters.collect::<Option<_>>().ok_or_else(stopped)?;
+        Ok(Report { request: self, clusters, collisions, unreadable })
+    }
+
+    fn run(&self, common: &Common, console: &mut Console<'_>) -> Answer {
+        common.keep(self.assess(common)?).print(common, console)
+    }
+}
+
+/// Collects the evidence. With `--at` that is one log: the other files say nothing about the past.
+fn gather(paths: &[PathBuf], configs: &[ServerProperties], common: &Common) -> Result<Evidence, Failure> {
+    let path = match paths {
+        _ if common.at.is_none() => return Ok(collect(paths, configs, &common.options())),
+        [path] => path.clone(),
+        _ => super::copies::choose(paths, common)?,
+    };
+    Ok(Evidence::from_log(common.open(&path)?, configs.first().cloned()))
+}
+
+impl Report<'_> {
+    /// The causes of a cluster that the command shows, each with its index.
+    fn selected<'a>(&'a self, one: &'a Assessment) -> impl Iterator<Item = (usize, &'a Cause)> + Clone {
+        one.diagnosis.causes.iter().enumerate().filter(|(_, cause)| self.request.filter.selects(cause, &one.cluster))
+    }
+
+    /// The same for all clusters.
+    fn causes(&self) -> impl Iterator<Item = (&Cluster, &Cause)> {
+        self.clusters.iter().flat_map(|one| self.selected(one).map(move |(_, cause)| (&one.cluster, cause)))
+    }
+
+    /// The warnings and errors that the command leaves out, although the user has not dismissed them.
+    fn hidden<'a>(&'a self, one: &'a Assessment) -> impl Iterator<Item = &'a Cause> {
+        let filter = &self.request.filter;
+        one.diagnosis
+            .problems()
+            .filter(|cause| !filter.selects(cause, &one.cluster) && !filter.dismisses(cause, &one.cluster))
+    }
+
+    /// How many objects and places the baseline accepts.
+    fn accepted(&self, one: &Assessment) -> u64 {
+        let causes = one.diagnosis.causes.iter().filter(|cause| self.request.filter.accepts(cause, &one.cluster));
+        one.diagnosis.accepted + causes.count() as u64
+    }
+
+    fn print(&self, common: &Common, console: &mut Console<'_>) -> Answer {
+        self.unreadable.iter().take(MAX_ERRORS).for_each(|error| complain(error, console.err));
+        if let more @ 1.. = self.unreadable.len().saturating_sub(MAX_ERRORS) {
+            writeln!(console.err, "kraftlens: {more} more paths could not be read")?;
+        }
+        let mut outcome = self.outcome();
+        for node in self.clusters.iter().flat_map(|one| &one.cluster.nodes) {
+            common.warnings.add(node.state());
+            if common.strict {
+                outcome.problems.extend(node.problems().clone());
+            }
+        }
+        match self.request.shared.format {
+            Format::Text if self.clusters.is_empty() => {}
+            Format::Text => console.show(&text::page(self, common))?,
+            Format::Json => json::print(self, console)?,
+            Format::Jsonl => json::print_lines(self, console)?,
+            Format::Csv => json::print_csv(self, console)?,
+            Format::Sarif => sarif::write(self, console.out)?,
+            Format::Junit => junit::write(self, console.out)?,
+        }
+        Ok(outcome)
+    }
+
+    /// The exit status of all four commands.
+    fn outcome(&self) -> Outcome {
+        let Request { command, fail_on, .. } = *self.request;
+        let are_strangers = command == Command::Compare && self.clusters.len() > 1 && fail_on != FailOn::Never;
+        let negative = are_strangers || self.causes().any(|(_, cause)| fail_on.counts(cause.problem.severity));
+        // What a filter looks for may be in the records that cannot be read.
+        let mut hidden = self.clusters.iter().flat_map(|one| self.hidden(one));
+        let is_blind = hidden.any(|cause| cause.problem.code.is_damage() && fail_on.counts(cause.problem.severity));
+        Outcome { negative, failed: !self.unreadable.is_empty() || is_blind && !negative, ..Outcome::default() }
+    }
+}
+
+/// For `list problems`: the newest state, with everything that `audit` finds as its problems, each cause before its
+/// symptoms. Also returns how many more were only counted.
+pub(super) fn state_with_problems(
+    path: &Path,
+    configs: &[ServerProperties],
+    common: &Common,
+) -> Result<(State, u64), Failure> {
+    let Evidence { clusters, unreadable, .. } = gather(&[path.to_owned()], configs, common)?;
+    if let Some(error) = unreadable.into_iter().next() {
+        return Err(error.into());
+    }
+    let progress = Passes::new("checking", &common.stop);
+    let diagnoses = clusters.iter().map(|cluster| diagnose(cluster, &DiagnoseOptions::default(), &progress));
+    let diagnoses: Vec<_> = diagnoses.collect::<Option<_>>().ok_or_else(stopped)?;
+    let causes = diagnoses.iter().flat_map(|diagnosis| &diagnosis.causes);
+    let state = clusters.first().ok_or_else(|| usage("there is no metadata here"))?.best_node().state();
+    common.warnings.add(state);
+    let problems = causes.clone().flat_map(Cause::problems).cloned().collect();
+    Ok((state.with_problems(problems), causes.map(|cause| cause.uncounted).sum()))
+}
+
+/// The prompt treats this like output that Ctrl-C cut short.
+fn stopped() -> Failure {
+    Failure::Write(std::io::Error::other("stopped"))
+}
+
+pub(crate) fn info(args: &InfoArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+    Request::new(Command::Info, &args.shared, &[]).run(common, console)
+}
+
+pub(crate) fn audit(args: &AuditArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+    let mut request = Request::new(Command::Audit, &args.shared, &[]);
+    args.apply(&mut request.options.rules, &mut request.filter)?;
+    let report = common.keep(request.assess(common)?);
+    args.save_baseline(&report)?;
+    report.print(common, console)
+}
+
+pub(crate) fn verify(args: &VerifyArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+    Request::new(Command::Verify, &args.shared, &[Scope::Quorum, Scope::Files, Scope::Node]).run(common, console)
+}
+
+pub(crate) fn compare(args: &CompareArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+    let request = Request::new(Command::Compare, &args.shared, &[Scope::Quorum, Scope::Files, Scope::Node]);
+    let report = common.keep(request.assess(common)?);
+    if report.unreadable.is_empty() && report.clusters.iter().map(|one| one.cluster.nodes.len()).sum::<usize>() < 2 {
+        return Err(usage("there is only one copy here; compare needs at least two"));
+    }
+    report.print(common, console)
+}

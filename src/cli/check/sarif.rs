@@ -1,0 +1,220 @@
+//! SARIF 2.1.0: one run per cluster.
+//!
+//! Written by hand: a few of its many objects are enough here, and the crate for it builds hundreds of types
+//! from the schema each time.
+
+use super::Report;
+use crate::audit::rule;
+use crate::error::Place;
+use crate::problem::{Code, Problem, Severity, Witness};
+use serde::Serialize;
+use std::collections::BTreeSet;
+use std::io::{self, Write};
+
+#[derive(Serialize)]
+struct Log {
+    #[serde(rename = "$schema")]
+    schema: &'static str,
+    version: &'static str,
+    runs: Vec<Run>,
+}
+
+#[derive(Serialize)]
+struct Run {
+    tool: Tool,
+    results: Vec<Outcome>,
+}
+
+#[derive(Serialize)]
+struct Tool {
+    driver: Driver,
+}
+
+#[derive(Serialize)]
+struct Driver {
+    name: &'static str,
+    version: &'static str,
+    rules: Vec<Descriptor>,
+}
+
+/// `reportingDescriptor`.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Descriptor {
+    id: &'static str,
+    short_description: Message,
+    full_description: Message,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    help: Option<Message>,
+    default_configuration: Configuration,
+}
+
+#[derive(Serialize)]
+struct Configuration {
+    level: &'static str,
+}
+
+#[derive(Serialize)]
+struct Message {
+    text: String,
+}
+
+/// `result`.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Outcome {
+    rule_id: &'static str,
+    level: &'static str,
+    message: Message,
+    locations: Vec<Location>,
+    /// `occurrenceCount`: all affected objects, including those not listed.
+    occurrence_count: u64,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Location {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    physical_location: Option<Physical>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    logical_locations: Vec<Logical>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    message: Option<Message>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Physical {
+    artifact_location: Artifact,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    region: Option<Region>,
+}
+
+#[derive(Serialize)]
+struct Artifact {
+    uri: String,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Region {
+    byte_offset: u64,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Logical {
+    name: String,
+    fully_qualified_name: String,
+}
+
+pub(super) fn write(report: &Report<'_>, out: &mut dyn Write) -> io::Result<()> {
+    let log = Log {
+        schema: "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json",
+        version: "2.1.0",
+        runs: report
+            .clusters
+            .iter()
+            .map(|one| Run::new(report.selected(one).flat_map(|(_, cause)| cause.problems()).collect()))
+            .collect(),
+    };
+    serde_json::to_writer_pretty(&mut *out, &log)?;
+    writeln!(out)
+}
+
+impl Run {
+    fn new(problems: Vec<&Problem>) -> Self {
+        let codes: BTreeSet<Code> = problems.iter().map(|problem| problem.code).collect();
+        Self {
+            tool: Tool {
+                driver: Driver {
+                    name: "kraftlens",
+                    version: env!("CARGO_PKG_VERSION"),
+                    rules: codes.into_iter().map(Descriptor::of).collect(),
+                },
+            },
+            results: problems.into_iter().map(Outcome::of).collect(),
+        }
+    }
+}
+
+impl Descriptor {
+    fn of(code: Code) -> Self {
+        let rule = rule(code);
+        let title = rule.map_or(code.meaning(), |rule| rule.title);
+        let meaning = rule.map_or(code.meaning(), |rule| rule.meaning);
+        Self {
+            id: code.as_str(),
+            short_description: message(title),
+            full_description: message(meaning),
+            help: rule.map(|rule| message(rule.advice)),
+            default_configuration: Configuration { level: level(code.severity()) },
+        }
+    }
+}
+
+impl Outcome {
+    fn of(problem: &Problem) -> Self {
+        let evidence = problem.evidence.as_ref();
+        let objects = evidence.map_or(&[][..], |evidence| &evidence.objects);
+        let mut locations: Vec<Location> = objects.iter().map(Location::of_object).collect();
+        if locations.is_empty() {
+            locations.extend(physical(&problem.place).map(|physical| Location {
+                physical_location: Some(physical),
+                logical_locations: Vec::new(),
+                message: None,
+            }));
+        }
+        Self {
+            rule_id: problem.code.as_str(),
+            level: level(problem.severity),
+            message: message(&problem.summary),
+            locations,
+            occurrence_count: evidence.map_or(1, |evidence| evidence.count),
+        }
+    }
+}
+
+impl Location {
+    fn of_object(object: &Witness) -> Self {
+        Self {
+            physical_location: physical(&object.place),
+            logical_locations: vec![Logical { name: object.object.clone(), fully_qualified_name: object.path.clone() }],
+            message: Some(message(&object.what)),
+        }
+    }
+}
+
+fn message(text: impl Into<String>) -> Message {
+    Message { text: text.into() }
+}
+
+fn level(severity: Severity) -> &'static str {
+    match severity {
+        Severity::Error => "error",
+        Severity::Warning => "warning",
+        Severity::Info => "note",
+    }
+}
+
+fn physical(place: &Place) -> Option<Physical> {
+    let file = place.file.as_deref()?;
+    Some(Physical {
+        artifact_location: Artifact { uri: uri(file) },
+        region: place.position.map(|position| Region { byte_offset: position.0 }),
+    })
+}
+
+/// A path as a percent-encoded URI reference (RFC 3986).
+fn uri(path: &std::path::Path) -> String {
+    let mut uri = String::new();
+    for byte in path.as_os_str().as_encoded_bytes() {
+        match byte {
+            b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'.' | b'_' | b'~' | b'/' => {
+                uri.push(char::from(*byte));
+            }
+            other => uri.push_str(&format!("%{other:02X}")),
+        }
+    }
+    uri
+}

@@ -1,0 +1,157 @@
+//! The problems of one node's metadata files, ranked by what they do to its next start.
+
+use super::DiagnoseOptions;
+use crate::error::Place;
+use crate::evidence::{Node, NodeRef};
+use crate::image::State;
+use crate::log::{Base, Log};
+use crate::predict::{Election, StartupEvent};
+use crate::problem::{Code, Fix, Lost, Problem, Problems, Severity, StartupEffect};
+use crate::source::EntryKind;
+use crate::verify::{check_every_record, check_snapshot};
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+/// Reopens a log from an earlier snapshot or from its beginning, if it has one and that part is undamaged.
+pub(super) fn open_earliest(log: &Log) -> Option<Arc<Log>> {
+    if log.folder().is_none() || log.is_earliest() || has_damaged_records(log.problems()) {
+        return None;
+    }
+    let base = |log: &Log| log.checkpoint().map(|file| Arc::clone(file.path()));
+    let earliest = log.again(log.until(), Base::Earliest).ok()?;
+    (base(&earliest) != base(log) && !has_damaged_records(earliest.problems())).then(|| Arc::new(earliest))
+}
+
+/// Whether the log or a snapshot is damaged. The small files beside them do not affect the history.
+pub(super) fn has_damaged_records(problems: &Problems) -> bool {
+    let errors = problems.counts().filter(|(_, severity, _)| *severity == Severity::Error);
+    errors.map(|(code, ..)| code).any(|code| code.is_damage() && !matches!(code, Code::NoIdentity | Code::BadSideFile))
+}
+
+/// Runs all checks of a node's metadata directory. `replayed` is its state as read from [`open_earliest`].
+pub(super) fn check(node: &Node, replayed: Option<&State>, options: &DiagnoseOptions) -> Problems {
+    let mut problems = node.problems().clone();
+    if let Some(replayed) = replayed.filter(|state| !has_damaged_records(state.problems())) {
+        let mut earlier = replayed.problems().clone().beyond(&problems);
+        // A controller rewrites only the state that it loads.
+        earlier.retain_codes(|code| code != Code::UnwritableState);
+        problems.extend(earlier);
+        problems.extend(check_snapshot(replayed, node.state()));
+    }
+    if options.reads_every_record(node) {
+        problems.extend(check_every_record(&node.log).beyond(&problems));
+    }
+    if let Some(problem) = check_access(&node.log) {
+        problems.retain(|other| other.code != Code::NotPermitted || other.place != problem.place);
+        problems.push(problem);
+    }
+    // Repairing such files one by one would only let Kafka start an empty cluster.
+    if let Some(missing) = node.log.missing().filter(|_| has_only_empty_files(&node.log)) {
+        let summary = "every file in the metadata directory is empty, so this copy is useless".to_owned();
+        let fix = Fix::new("find another copy; do not repair these files");
+        return [Problem { summary, kafka: None, fixes: vec![fix], ..missing.clone() }].into_iter().collect();
+    }
+    problems
+}
+
+fn has_only_empty_files(log: &Log) -> bool {
+    let entries = log.folder().and_then(|dir| log.storage().entries(dir).ok()).unwrap_or_default();
+    let mut files = entries.iter().filter(|entry| entry.kind == EntryKind::File);
+    files.clone().any(|entry| entry.path.ends_with("quorum-state"))
+        && files.all(|entry| log.storage().size(&entry.path) == Some(0))
+}
+
+/// Finds a file that Kafka's user, taken to be the owner of the metadata directory, may not open.
+// Kafka: LogLoader.removeTempFilesAndCollectSwapFiles wants to read every file, also one that it never loads.
+fn check_access(log: &Log) -> Option<Problem> {
+    let (files, dir) = (log.storage(), log.folder()?);
+    let user = files.access(dir).filter(|user| user.uid != 0)?;
+    let mut entries = files.entries(dir).ok()?;
+    entries.retain(|entry| entry.kind == EntryKind::File);
+    entries.sort_by(|a, b| a.path.cmp(&b.path));
+    let (path, access) = entries.into_iter().find_map(|entry| {
+        let access = files.access(&entry.path).filter(|access| access.uid != user.uid)?;
+        let granted = if access.gid == user.gid { access.mode >> 3 } else { access.mode };
+        // Segments are opened for writing too.
+        let needed = if entry.path.extension().is_some_and(|extension| extension == "log") { 0o6 } else { 0o4 };
+        (granted & needed != needed).then_some((entry.path, access))
+    })?;
+    let summary = format!(
+        "{} belongs to user {} with mode {:04o}, but its directory belongs to user {}",
+        path.file_name()?.display(),
+        access.uid,
+        access.mode,
+        user.uid
+    );
+    let problem = Problem::new(Code::WrongOwner, Place::file(path), summary);
+    Some(problem.at_start(StartupEffect::Refuses, format!("refuses to start as user {}; no byte is damaged", user.uid)))
+}
+
+/// Orders a node's problems, and gives those that affect its start their effect and their final severity.
+pub(super) fn rank(problems: &Problems, election: &Election<'_>, node: NodeRef) -> Vec<Problem> {
+    let mut all = problems.kept().to_vec();
+    all.sort_by_key(|problem| Reverse(problem.severity));
+    // A file that is damaged in the archive may be fine on the node.
+    let in_archive: Vec<Problem> = all.iter().filter(|problem| problem.code == Code::BadArchive).cloned().collect();
+    let mut first: Vec<Problem> = Vec::new();
+    for event in election.startups[node].blockers(problems) {
+        let here = all.iter().enumerate().filter(|(_, problem)| problem.place == event.place);
+        let worst =
+            here.max_by_key(|(index, problem)| (problem.code.severity(), Reverse(*index))).map(|(index, _)| index);
+        let Some(index) = worst.or_else(|| all.iter().position(|problem| problem.code == event.code)) else { continue };
+        let mut problem = all.remove(index).severity(Severity::Error).at_start(event.effect, &event.description);
+        problem.lost = problem.lost.take().or_else(|| event.lost.clone());
+        for other in all.iter_mut().filter(|other| is_hidden_by(other, &problem, event)) {
+            other.because = Some((problem.place.clone(), problem.summary.clone()));
+        }
+        first.push(problem);
+    }
+    first.extend(all);
+    for problem in &mut first {
+        let damage = in_archive.iter().find(|damage| damage.place.file == problem.place.file && *damage != problem);
+        if let Some(damage) = damage.filter(|_| problem.code != Code::BadArchive) {
+            problem.because = Some((damage.place.clone(), damage.summary.clone()));
+        }
+        allow_for_refetch(problem, election, node);
+    }
+    first.sort_by_key(|problem| problem.code != Code::BadArchive);
+    first
+}
+
+/// Whether `other` is only what the damage of `problem` looks like from further on.
+fn is_hidden_by(other: &Problem, problem: &Problem, event: &StartupEvent) -> bool {
+    let last = |lost: &Option<Lost>| Some(lost.as_ref()?.offsets?.1);
+    match (problem.code, other.code) {
+        (Code::CrcMismatch | Code::NotABatch, Code::NotABatch) => other.place.file == problem.place.file,
+        (Code::CrcMismatch | Code::NotABatch, Code::MissingEnd) => {
+            last(&other.lost).is_some_and(|end| Some(end) <= last(&event.lost))
+        }
+        (Code::NoFooter, Code::StateBeforeUnknown) => true,
+        _ => false,
+    }
+}
+
+/// Records that a node truncates or lacks are not lost if it can fetch them again.
+fn allow_for_refetch(problem: &mut Problem, election: &Election<'_>, node: NodeRef) {
+    let is_truncated = problem.effect == Some(StartupEffect::Truncates);
+    if !is_truncated && problem.code != Code::MissingEnd {
+        return;
+    }
+    let (cluster, own) = (election.cluster, &election.cluster.nodes[node]);
+    let last = problem.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last);
+    let has_them = |&other: &NodeRef| {
+        let end = election.startups[other].log_end.1;
+        other != node && election.has_usable_log(other) && last.map_or(!cluster.is_damaged(other), |last| end > last)
+    };
+    let is_observer = own.id().is_some_and(|id| !election.voters.ids.is_empty() && !election.voters.ids.contains(&id));
+    let is_covered = election.voting().into_iter().filter(has_them).count() >= election.voters.majority();
+    if is_truncated && is_observer && (is_covered || !cluster.absent_voters().is_empty()) || is_covered && !is_truncated
+    {
+        problem.severity = problem.severity.min(Severity::Warning);
+        problem.kafka = Some("fetches the missing records from the leader again".to_owned());
+    } else if !is_truncated && (is_observer || cluster.absent_voters().iter().any(|id| Some(*id) != own.id())) {
+        let alone = problem.kafka.take();
+        problem.kafka =
+            alone.map(|alone| format!("fetches the records again if the leader has them; otherwise it {alone}"));
+    }
+}

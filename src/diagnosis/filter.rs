@@ -1,0 +1,70 @@
+//! Selects the causes that a command shows. A filter hides problems; it never changes the plan.
+
+use super::{Cause, Scope};
+use crate::audit::{Baseline, symptom_code};
+use crate::evidence::Cluster;
+use crate::problem::Problem;
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// Which causes to show. The default shows all.
+#[derive(Clone, Debug, Default)]
+pub struct Filter {
+    /// Show only these scopes; empty means all.
+    pub scopes: Vec<Scope>,
+    /// Show only causes that have one of these codes, as their own or as that of a symptom; empty means all.
+    pub only: BTreeSet<String>,
+    /// Hide causes with these codes.
+    pub ignored: BTreeSet<String>,
+    /// Hide what was accepted. For the objects of rules, give it to [`diagnose`](super::diagnose) as well.
+    pub baseline: Baseline,
+}
+
+impl Filter {
+    pub fn selects(&self, cause: &Cause, cluster: &Cluster) -> bool {
+        let consequences = cause.problem.consequences.iter().filter_map(|consequence| symptom_code(consequence.kind));
+        let mut codes = cause.problems().map(|problem| problem.code).chain(consequences);
+        (self.scopes.is_empty() || self.scopes.contains(&cause.scope))
+            && (self.only.is_empty() || codes.any(|code| self.only.contains(code.as_str())))
+            && !self.dismisses(cause, cluster)
+    }
+
+    /// Whether the user has said that they know of this cause.
+    pub fn dismisses(&self, cause: &Cause, cluster: &Cluster) -> bool {
+        self.ignored.contains(cause.problem.code.as_str()) || self.accepts(cause, cluster)
+    }
+
+    /// Whether the baseline has the cause with all its symptoms.
+    pub fn accepts(&self, cause: &Cause, cluster: &Cluster) -> bool {
+        let is_listed = |problem: &Problem| self.baseline.contains(problem.code, &key(problem, cause, cluster));
+        cause.problem.evidence.is_none() && cause.problems().filter(|problem| problem.evidence.is_none()).all(is_listed)
+    }
+}
+
+/// Accepts these causes with their symptoms. The rules should list up to [`Baseline::NAMED`] objects each.
+pub fn to_baseline<'a>(causes: impl IntoIterator<Item = (&'a Cluster, &'a Cause)>) -> Baseline {
+    let mut baseline = Baseline::default();
+    for (cluster, cause) in causes {
+        for problem in cause.problems() {
+            match &problem.evidence {
+                Some(evidence) => baseline.add_objects(problem.code, evidence),
+                None => baseline.add(problem.code, key(problem, cause, cluster)),
+            }
+        }
+    }
+    baseline
+}
+
+/// What identifies a problem on another machine and another day. The same damage on another node is a new problem.
+fn key(problem: &Problem, cause: &Cause, cluster: &Cluster) -> String {
+    let mut place = problem.place.clone();
+    place.file = place.file.and_then(|file| Some(Path::new(file.file_name()?).into()));
+    let ids: Vec<String> = cause.nodes.iter().filter_map(|&node| Some(cluster.nodes[node].id()?.to_string())).collect();
+    if cause.scope == Scope::Quorum || place.file.is_none() {
+        problem.summary.clone()
+    } else if problem.code.is_damage() && !ids.is_empty() {
+        format!("node {}, {place}", ids.join(" and "))
+    } else {
+        place.to_string()
+    }
+}

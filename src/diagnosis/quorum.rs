@@ -1,0 +1,399 @@
+//! The problems between the nodes of a cluster. Every check runs, whatever the others find.
+
+use super::{Cause, Scope};
+use crate::error::Place;
+use crate::evidence::{Cluster, Fork, ForkKind, NodeRef, compare_snapshots, overlap};
+use crate::ids::{NodeId, Offset};
+use crate::log_dirs::registered;
+use crate::predict::{Election, lost_objects};
+use crate::problem::{Code, Fix, Lost, Problem, Severity, StartupEffect};
+use crate::text::{Thousands, Utc, counted, listed};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+type Check = fn(&Election<'_>) -> Vec<Cause>;
+
+/// In the order in which their problems are reported.
+const CHECKS: &[Check] = &[
+    damaged_headers,
+    forks,
+    standalone_voters,
+    cluster_ids,
+    repeated_node_ids,
+    voter_lists,
+    records_at_risk,
+    too_few_voters,
+    empty_voters,
+    never_elected,
+    differing_snapshots,
+    stuck_followers,
+    missing_identities,
+    remarks,
+];
+
+pub(super) fn check(election: &Election<'_>) -> Vec<Cause> {
+    if election.cluster.nodes.len() == 1 {
+        return Vec::new();
+    }
+    CHECKS.iter().flat_map(|check| check(election)).collect()
+}
+
+/// A problem between nodes, located at the first of them.
+fn cause(cluster: &Cluster, code: Code, nodes: &[NodeRef], summary: String) -> Cause {
+    let place = nodes.first().map_or_else(Place::default, |&node| Place::file(cluster.nodes[node].path()));
+    Cause::new(Problem::new(code, place, summary), Scope::Quorum, nodes.iter().copied())
+}
+
+impl Cause {
+    fn with(self, change: impl FnOnce(Problem) -> Problem) -> Self {
+        Self { problem: change(self.problem), ..self }
+    }
+}
+
+fn verb<'a>(nodes: &[NodeRef], one: &'a str, many: &'a str) -> &'a str {
+    if nodes.len() == 1 { one } else { many }
+}
+
+/// `voter 3`, or `voters 4 and 5`.
+pub fn name_voters(ids: &[NodeId]) -> String {
+    format!("{} {}", if ids.len() == 1 { "voter" } else { "voters" }, listed(ids))
+}
+
+fn damaged_headers(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+    let report = |(&node, place): (&NodeRef, &Place)| {
+        let summary = format!("a batch on {} has a damaged offset or epoch, which no CRC covers", cluster.name(node));
+        let kafka = "may take this log for the newest, and then truncates the intact ones";
+        cause(cluster, Code::DamagedHeader, &[node], summary)
+            .with(|p| Problem { place: place.clone(), ..p }.kafka(kafka))
+    };
+    cluster.damaged_headers.iter().map(report).collect()
+}
+
+fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+    // The nodes that have records of their side.
+    let side = |fork: &Fork, newest: NodeRef| -> Vec<NodeRef> {
+        let nodes = cluster.history_of(newest).nodes.iter().copied();
+        nodes.filter(|&node| cluster.nodes[node].log_end().1 > fork.offset).collect()
+    };
+    let report = |fork: &Fork| {
+        let [mut kept, mut other] = fork.nodes.map(|node| side(fork, node));
+        if cluster.agrees_with_best(fork.nodes[1]) {
+            std::mem::swap(&mut kept, &mut other);
+        }
+        if [&kept, &other].iter().any(|side| side.iter().all(|node| cluster.damaged_headers.contains_key(node))) {
+            return None;
+        }
+        let (kept_names, names) = (cluster.names(&kept), cluster.names(&other));
+        let batch = cluster.nodes[kept[0]].log.batch_with(fork.offset);
+        let time = batch.map_or_else(String::new, |batch| format!(" ({})", Utc(batch.header().base_timestamp)));
+        let (code, summary) = match (fork.kind, fork.last_common) {
+            (ForkKind::SplitBrain, Some(last)) => (
+                Code::SplitBrain,
+                format!("split brain: {kept_names} and {names} each went on alone after offset {last}{time}"),
+            ),
+            (ForkKind::SplitBrain, None) => {
+                (Code::SplitBrain, format!("split brain: {kept_names} and {names} began different logs for one quorum"))
+            }
+            (ForkKind::Reformatted, _) => (
+                Code::ReformattedVoter,
+                format!(
+                    "{names} {} formatted again and lost the metadata, which is still on {kept_names}",
+                    verb(&other, "was", "were")
+                ),
+            ),
+            (ForkKind::Reset, _) => (
+                Code::NodeReset,
+                format!(
+                    "this node was reset to offset {}: {kept_names} is the current copy, not {names}",
+                    fork.offset.plus(-1)
+                ),
+            ),
+            (ForkKind::UncommittedTail, _) => (
+                Code::UncommittedTail,
+                format!(
+                    "the log of {names} ends, from offset {} on, in records that were probably never committed",
+                    fork.offset
+                ),
+            ),
+        };
+        let mut cause = cause(cluster, code, &other, summary);
+        cause.problem.details.extend(fork.reasons.iter().map(|reason| ("because".to_owned(), reason.clone())));
+        for nodes in [&kept, &other].into_iter().filter(|_| fork.kind != ForkKind::UncommittedTail) {
+            let objects: Vec<String> = lost_objects(&cluster.nodes[nodes[0]], fork.offset).into_iter().rev().collect();
+            let label = format!("only on {}", cluster.names(nodes));
+            cause.problem.details.extend((!objects.is_empty()).then(|| (label, listed(&objects))));
+        }
+        Some(match fork.kind {
+            ForkKind::Reformatted => cause.with(|problem| {
+                problem.kafka("lets each broker truncate its own log to match, and rename its partitions to -stray")
+            }),
+            ForkKind::UncommittedTail => cause.with(|problem| problem.kafka("truncates them when the node starts")),
+            _ => cause,
+        })
+    };
+    cluster.forks.iter().filter_map(report).collect()
+}
+
+// Checked with Kafka 4.4.0: it elects itself, and a healthy voter that follows it truncates its log.
+fn standalone_voters(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
+    let is_standalone = |&node: &NodeRef| {
+        let own = &cluster.nodes[node];
+        let is_only_voter = own.id().is_some_and(|id| own.state().image().quorum().voter_ids() == [id]);
+        !own.has_records() && is_only_voter && voters.ids != own.voter_ids()
+    };
+    let report = |node| {
+        let summary = format!("{} was formatted as the only voter, but the cluster has others", cluster.name(node));
+        let kafka = "lets it elect itself with an empty log, and other nodes may follow it";
+        cause(cluster, Code::StandaloneVoter, &[node], summary).with(|problem| problem.kafka(kafka))
+    };
+    cluster.current().into_iter().filter(is_standalone).map(report).collect()
+}
+
+fn cluster_ids(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+    let Some(right) = cluster.id() else { return Vec::new() };
+    let mut by_id: BTreeMap<&str, Vec<NodeRef>> = BTreeMap::new();
+    for (index, node) in cluster.nodes.iter().enumerate() {
+        if let Some(id) = node.cluster_id().filter(|id| *id != right) {
+            by_id.entry(id).or_default().push(index);
+        }
+    }
+    let report = |(id, nodes): (&str, Vec<NodeRef>)| {
+        let summary =
+            format!("{} {} another cluster.id than the rest", cluster.names(&nodes), verb(&nodes, "has", "have"));
+        let fix = "mount the right disks; if these are right, write the cluster.id of the running nodes into every meta.properties";
+        cause(cluster, Code::ClusterIdMismatch, &nodes, summary).with(|problem| {
+            let problem = problem.values(format!("cluster.id={right}"), format!("cluster.id={id}"));
+            problem.kafka("refuses all votes and fetches between them").fix(Fix::new(fix))
+        })
+    };
+    by_id.into_iter().map(report).collect()
+}
+
+/// Several disks with one node id, unless they are that node at different times.
+fn repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
+    let current = cluster.current();
+    let report = |older: NodeRef| {
+        let node = &cluster.nodes[older];
+        let id = node.id().filter(|_| node.has_records() && cluster.agrees_with_best(older))?;
+        let newer = current.iter().copied().find(|&other| cluster.nodes[other].id() == Some(id))?;
+        let (other, labels) = (&cluster.nodes[newer], [older, newer].map(|node| cluster.label(node)));
+        let (own_dir, other_dir) = node.directory_id().zip(other.directory_id())?;
+        let is_as_long = node.log_end() == other.log_end();
+        if own_dir == other_dir {
+            let absent = cluster.absent_voters();
+            let voting = cluster.nodes.iter().filter(|node| voters.contains(node)).count();
+            let summary =
+                format!("both {} claim to be node {id}, and {} is not here", listed(&labels), name_voters(&absent));
+            let fix = "start only one of them, and look for the missing disk: a clone lacks its records and partitions";
+            return (is_as_long && absent.len() == 1 && voting == voters.ids.len()).then(|| {
+                cause(cluster, Code::DuplicateNodeId, &[older, newer], summary)
+                    .with(|problem| problem.severity(Severity::Warning).fix(Fix::new(fix)))
+            });
+        }
+        let disks = registered(other.state().image(), id.0);
+        if current.len() == 1 || disks.contains(&own_dir) && disks.contains(&other_dir) {
+            let summary = format!("node {id} has two metadata directories, and that in {} is the newer one", labels[1]);
+            let fix = Fix::new(format!("make sure that metadata.log.dir points to {}", other.path().display()));
+            return Some(cause(cluster, Code::TwoMetadataLogs, &[older], summary).with(|problem| {
+                problem
+                    .at_start(StartupEffect::Refuses, "refuses to start with a metadata log outside metadata.log.dir")
+                    .fix(fix)
+            }));
+        }
+        let summary = format!("{} are different disks, but both claim to be node {id}", listed(&labels));
+        let fix = Fix::new("find out whose disk each is, and correct node.id in the meta.properties of the wrong one");
+        is_as_long.then(|| cause(cluster, Code::DuplicateNodeId, &[older, newer], summary).with(|p| p.fix(fix)))
+    };
+    cluster.refs().filter(|node| !current.contains(node)).filter_map(report).collect()
+}
+
+// Kafka: QuorumState of 3.x refuses to start with other voters in its configuration than in quorum-state.
+fn voter_lists(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
+    let mut lists: BTreeMap<Vec<NodeId>, Vec<NodeRef>> = BTreeMap::new();
+    for node in cluster.current().into_iter().filter(|&node| cluster.agrees_with_best(node)) {
+        let file = cluster.nodes[node].log.side_files().quorum_state.as_ref();
+        let mut ids = file.and_then(|file| file.current_voters.clone()).unwrap_or_default();
+        ids.sort_unstable();
+        if !ids.is_empty() && voters.directories.is_empty() {
+            lists.entry(ids).or_default().push(node);
+        }
+    }
+    if lists.len() < 2 {
+        return Vec::new();
+    }
+    let describe = |(ids, nodes): (&Vec<NodeId>, &Vec<NodeRef>)| {
+        format!("{} {} {}", cluster.names(nodes), verb(nodes, "has", "have"), listed(ids))
+    };
+    let each: Vec<String> = lists.iter().map(describe).collect();
+    let summary = format!("the nodes do not agree on who votes: {}", each.join(", but "));
+    let nodes: Vec<NodeRef> = lists.into_values().flatten().collect();
+    let fix = "give every node the same controller.quorum.voters, and delete quorum-state where it has another list";
+    vec![cause(cluster, Code::VoterListsDiffer, &nodes, summary).with(|problem| {
+        problem.kafka("can have two leaders at once, because each list has its own majority").fix(Fix::new(fix))
+    })]
+}
+
+/// Records that a majority of the voters lacks. They are lost if that majority elects a leader.
+fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
+    let Election { cluster, voters, startups } = election;
+    let Some(source) = election.newest() else { return Vec::new() };
+    if cluster.forks.iter().any(|fork| fork.kind != ForkKind::UncommittedTail) {
+        return Vec::new();
+    }
+    let voting = election.voting();
+    let mut lacking: Vec<(Offset, NodeRef)> =
+        voting.iter().filter_map(|&node| Some((election.lacks_from(node, source)?, node))).collect();
+    lacking.sort_unstable();
+    // At worst the majority with the shortest logs elects the longest of them.
+    let Some(&(from, _)) = lacking.get(voters.majority() - 1) else { return Vec::new() };
+    // Records that only an observer has may be uncommitted ones of a leader that is not here.
+    let is_uncertain = !voting.contains(&source) && !cluster.absent_voters().is_empty();
+    if is_uncertain && cluster.history_of(source).committed_below <= from {
+        return Vec::new();
+    }
+    let is_holder = |&node: &NodeRef| election.has_usable_log(node) && election.lacks_from(node, source).is_none();
+    let mut holders: Vec<NodeRef> = voting.iter().copied().filter(is_holder).collect();
+    let vote = if holders.is_empty() { ", which has no vote" } else { "" };
+    holders.extend(holders.is_empty().then_some(source));
+    let last = startups[source].log_end.1.plus(-1);
+    let offsets = if from == last { format!("offset {from} is") } else { format!("offsets {from} to {last} are") };
+    let summary = format!("{offsets} only on {}{vote}", cluster.names(&holders));
+    let nodes: Vec<NodeRef> = lacking.into_iter().map(|(_, node)| node).collect();
+    let kafka = format!("lets {} elect a leader without these records, which are then lost", cluster.names(&nodes));
+    let objects: Vec<String> = lost_objects(&cluster.nodes[source], from).into_iter().rev().collect();
+    vec![cause(cluster, Code::RecordsAtRisk, &nodes, summary).with(|mut problem| {
+        problem.details.extend((!objects.is_empty()).then(|| ("at risk".to_owned(), listed(&objects))));
+        let records = u64::try_from(last.0.saturating_sub(from.0).saturating_add(1)).ok();
+        problem.kafka(kafka).lost(Lost { records, offsets: Some((from, last)), bytes: None })
+    })]
+}
+
+fn too_few_voters(election: &Election<'_>) -> Vec<Cause> {
+    let Election { cluster, voters, .. } = election;
+    let (current, voting) = (cluster.current(), election.voting());
+    let is_unnamed = cluster.nodes.iter().any(|node| node.id().is_none());
+    if voters.ids.is_empty() || voting.len() >= voters.majority() || current.len() < 2 || is_unnamed {
+        return Vec::new();
+    }
+    // Copies of a few nodes say nothing of the others. A node that was meant to vote and cannot does.
+    let has_lost_vote = |node: &NodeRef| {
+        cluster.nodes[*node].id().is_some_and(|id| voters.ids.contains(&id)) && !voting.contains(node)
+    };
+    let lost: Vec<NodeRef> = current.iter().copied().filter(has_lost_vote).collect();
+    let has_newcomer = !voting.is_empty() && current.iter().any(|&node| cluster.nodes[node].is_blank());
+    let votes = format!("{} of the {} that a leader needs", voting.len(), counted(voters.majority(), "vote", "votes"));
+    let summary = if lost.is_empty() {
+        format!("these nodes have only {votes}")
+    } else {
+        let disks = verb(&lost, "the disk that it has", "the disks that they have");
+        format!("{} cannot vote with {disks} now, which leaves {votes}", cluster.names(&lost))
+    };
+    let severity = if has_newcomer || !lost.is_empty() { Severity::Error } else { Severity::Info };
+    vec![cause(cluster, Code::TooFewVoters, &current, summary).with(|problem| problem.severity(severity))]
+}
+
+fn empty_voters(election: &Election<'_>) -> Vec<Cause> {
+    let cluster = election.cluster;
+    let mut nodes = election.voting();
+    nodes.retain(|&node| !cluster.nodes[node].has_records() && cluster.nodes[node].log.missing().is_none());
+    if nodes.is_empty() || !cluster.best_node().has_records() {
+        return Vec::new();
+    }
+    let summary = format!(
+        "{} {} no metadata log",
+        cluster.names(&nodes),
+        verb(&nodes, "is a voter, but has", "are voters, but have")
+    );
+    let is_needed = election.voters.ids.len() - nodes.len() < election.voters.majority();
+    let kafka = "lets an empty voter vote for any candidate, also for one that lacks committed records";
+    vec![cause(cluster, Code::EmptyVoter, &nodes, summary).with(|problem| {
+        let is_safe = !is_needed && cluster.absent_voters().is_empty();
+        problem.kafka(kafka).severity(if is_safe { Severity::Warning } else { Severity::Error })
+    })]
+}
+
+/// A new quorum whose voters ran without finding each other. From 4.0 on, pre-votes keep the epoch at 0 meanwhile.
+fn never_elected(election: &Election<'_>) -> Vec<Cause> {
+    let cluster = election.cluster;
+    let mut nodes = election.voting();
+    nodes.retain(|&node| cluster.nodes[node].log.side_files().quorum_state.as_ref().is_some_and(|f| f.leader_id.0 < 0));
+    if cluster.nodes.iter().any(|node| node.has_records()) || nodes.len() < election.voters.majority().max(2) {
+        return Vec::new();
+    }
+    let summary = format!("{} were started, but none of them has ever seen a leader", cluster.names(&nodes));
+    let fix = Fix::new("check the addresses, certificates and authentication between the controllers; do not format");
+    vec![cause(cluster, Code::NeverElected, &nodes, summary).with(|problem| problem.fix(fix))]
+}
+
+fn differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+    let mismatches = compare_snapshots(cluster).into_iter().map(|mismatch| {
+        let [(one, _), (other, path)] = &mismatch.files;
+        let summary = format!(
+            "{} differs between {} in {}",
+            path.file_name().unwrap_or_default().display(),
+            cluster.names(&[*one, *other]),
+            counted(Thousands(mismatch.objects), "object", "objects")
+        );
+        cause(cluster, Code::SnapshotsDisagree, &[*one, *other], summary).with(|mut problem| {
+            problem.place = Place::file(Arc::clone(path));
+            problem.details.push(("differs".to_owned(), listed(&mismatch.paths)));
+            problem.kafka("does not notice, and nodes that load them disagree permanently")
+        })
+    });
+    mismatches.collect()
+}
+
+fn stuck_followers(election: &Election<'_>) -> Vec<Cause> {
+    let (cluster, Some(leader)) = (election.cluster, election.newest()) else { return Vec::new() };
+    let is_stuck = |&node: &NodeRef| election.has_usable_log(node) && election.cannot_follow(node, leader);
+    let report = |node| {
+        let summary = format!("the log of {} ends inside a batch of {}", cluster.name(node), cluster.name(leader));
+        cause(cluster, Code::LogEndsInsideBatch, &[node], summary)
+            .with(|problem| problem.kafka("stops it at its first fetch"))
+    };
+    cluster.current().into_iter().filter(is_stuck).map(report).collect()
+}
+
+/// A log without meta.properties beside nodes that have one, while a voter is missing. On its own such a log looks
+/// exactly like a copy of only the metadata directory.
+fn missing_identities(election: &Election<'_>) -> Vec<Cause> {
+    let Election { cluster, voters, .. } = election;
+    let (absent, voting) = (cluster.absent_voters(), election.voting());
+    let report = |node: NodeRef| {
+        let own = &cluster.nodes[node];
+        let is_sibling = voting.iter().any(|&voter| cluster.nodes[voter].path().parent() == own.path().parent());
+        // Two copies may just as well be a node and its backup.
+        let is_voter = own.id().is_none() && own.log.folder().is_some_and(|dir| dir != own.path()) && is_sibling;
+        let voter =
+            absent.first().filter(|_| is_voter && cluster.nodes.len() >= voters.ids.len() && own.damage().0 == 0)?;
+        let directory = voters.directories.get(voter).map_or_else(String::new, |id| format!(", directory.id={id}"));
+        let summary =
+            format!("there is no meta.properties in {}, and a node cannot start without it", cluster.label(node));
+        let fix = format!(
+            "if this is the disk of voter {voter}, recreate the file with version=1, node.id={voter}{directory} and cluster.id={}",
+            cluster.id()?
+        );
+        Some(
+            cause(cluster, Code::NoIdentity, &[node], summary)
+                .with(|p| p.severity(Severity::Warning).fix(Fix::new(fix))),
+        )
+    };
+    cluster.refs().filter_map(report).collect()
+}
+
+fn remarks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+    let unconnected = cluster.unconnected.iter().map(|&(one, other)| {
+        let summary =
+            format!("the logs of {} have no offset in common, and cannot be compared", cluster.names(&[one, other]));
+        cause(cluster, Code::UnconnectedLogs, &[other], summary)
+    });
+    let two_leaders = cluster.refs().filter(|&node| node != cluster.best).find_map(|node| {
+        let offset = overlap(&cluster.best_node().log, &cluster.nodes[node].log).harmless?;
+        let summary = format!(
+            "{} differ at offset {offset}, but not in their state: an epoch had two leaders when the voters were changed",
+            cluster.names(&[cluster.best, node])
+        );
+        Some(cause(cluster, Code::HarmlessFork, &[node], summary))
+    });
+    unconnected.chain(two_leaders).collect()
+}

@@ -1,0 +1,268 @@
+//! The nodes of one cluster: which of their logs agree, which is the one to keep, and who votes.
+//!
+//! The high watermark is not stored on disk. Two things are certain: a snapshot contains only committed records, and
+//! records of the newest epoch that a majority of the voters has are committed (Raft, as `KafkaRaftClient` implements
+//! it). Anything else is only a possibility.
+
+use super::Node;
+use super::fork::{Fork, find_fork};
+use super::header::find_damaged_header;
+use super::lineage::normalize_id;
+use super::overlap::overlap;
+use crate::error::Place;
+use crate::ids::{NodeId, Offset, Uuid};
+use serde::Serialize;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// An index into [`Cluster::nodes`].
+pub type NodeRef = usize;
+
+/// The nodes of one cluster that are here. A single copy is a cluster with one node.
+#[derive(Clone, Debug)]
+pub struct Cluster {
+    /// Never empty. Sorted by node id and path.
+    pub nodes: Vec<Arc<Node>>,
+    /// The nodes, grouped by the records that they have. The history with the newest log comes first.
+    pub histories: Vec<History>,
+    /// One for each pair of histories.
+    pub forks: Vec<Fork>,
+    /// Pairs of nodes with no offset in common, so that a shared history is assumed and not proven.
+    pub unconnected: Vec<(NodeRef, NodeRef)>,
+    /// Batches whose offset or epoch is damaged, as another copy shows. The CRC covers neither.
+    pub damaged_headers: BTreeMap<NodeRef, Place>,
+    /// The copy to keep: the newest intact one of the history that has the best claim.
+    pub best: NodeRef,
+}
+
+/// Nodes whose logs differ only in length.
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct History {
+    /// Indexes of nodes, the newest log first.
+    pub nodes: Vec<NodeRef>,
+    /// Offsets below this one are known to be committed.
+    pub committed_below: Offset,
+    /// How that is known; null if no offset is.
+    pub commit_proof: Option<CommitProof>,
+}
+
+/// Why offsets count as committed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum CommitProof {
+    /// A snapshot has them.
+    Snapshot,
+    /// All voters have them, so whoever is elected does.
+    AllVoters,
+    /// A majority of the voters has them, and the last is from the newest epoch.
+    Majority,
+}
+
+/// The voters of a quorum. In a dynamic one (KIP-853), a voter is a node id together with a directory id.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Voters {
+    /// Sorted; empty if they are unknown.
+    pub ids: Vec<NodeId>,
+    /// Empty in a static quorum.
+    pub directories: BTreeMap<NodeId, Uuid>,
+}
+
+impl Voters {
+    /// The voters according to one node.
+    pub fn known_to(node: &Node) -> Self {
+        let voters = node.state().image().quorum().voters().into_iter().flat_map(|set| &set.voters);
+        let directories = voters.filter(|voter| voter.directory != Uuid::ZERO).map(|voter| (voter.id, voter.directory));
+        Self { ids: node.voter_ids(), directories: directories.collect() }
+    }
+
+    /// The number of votes that elect a leader.
+    pub fn majority(&self) -> usize {
+        self.ids.len() / 2 + 1
+    }
+
+    /// Whether a node has a voter's id and, where that matters, its directory id.
+    pub fn contains(&self, node: &Node) -> bool {
+        node.id().is_some_and(|id| {
+            self.ids.contains(&id) && self.directories.get(&id).is_none_or(|dir| node.directory_id() == Some(*dir))
+        })
+    }
+}
+
+impl Cluster {
+    /// Compares the logs of a cluster's nodes, of which there must be at least one.
+    pub fn new(nodes: Vec<Arc<Node>>) -> Self {
+        let (histories, unconnected) = split_histories(&nodes);
+        let history = |nodes| History { nodes, committed_below: Offset(0), commit_proof: None };
+        let histories = histories.into_iter().map(history).collect();
+        let mut cluster =
+            Self { nodes, histories, forks: Vec::new(), unconnected, damaged_headers: BTreeMap::new(), best: 0 };
+        // There is nothing to compare, and so no reason to replay the log yet.
+        if cluster.nodes.len() == 1 {
+            return cluster;
+        }
+        let headers = cluster.refs().filter_map(|node| Some((node, find_damaged_header(node, &cluster.nodes)?)));
+        cluster.damaged_headers = headers.collect();
+        for (index, left) in cluster.histories.iter().enumerate() {
+            let later = cluster.histories[index + 1..].iter();
+            cluster.forks.extend(later.filter_map(|right| find_fork(&cluster.nodes, &left.nodes, &right.nodes)));
+        }
+        for index in 0..cluster.histories.len() {
+            if let Some((end, proof)) = cluster.find_committed(&cluster.histories[index]) {
+                let history = &mut cluster.histories[index];
+                (history.committed_below, history.commit_proof) = (end, Some(proof));
+            }
+        }
+        cluster.best = cluster.choose_best();
+        cluster
+    }
+
+    pub fn refs(&self) -> std::ops::Range<NodeRef> {
+        0..self.nodes.len()
+    }
+
+    pub fn best_node(&self) -> &Node {
+        &self.nodes[self.best]
+    }
+
+    /// The cluster.id of the copy to keep, or of another one if that is better formed.
+    pub fn id(&self) -> Option<&str> {
+        let nodes = std::iter::once(self.best_node()).chain(self.nodes.iter().map(Arc::as_ref));
+        let ids = nodes.filter_map(|node| Some((node.has_records(), node.cluster_id()?)));
+        ids.min_by_key(|(has_records, id)| (!has_records, normalize_id(id) != Some(id))).map(|(_, id)| id)
+    }
+
+    /// The voters, according to the copy to keep. If it does not know them, according to any node that does.
+    pub fn voters(&self) -> Voters {
+        let nodes = std::iter::once(self.best_node()).chain(self.nodes.iter().map(Arc::as_ref));
+        nodes.map(Voters::known_to).find(|voters| !voters.ids.is_empty()).unwrap_or_default()
+    }
+
+    /// The nodes that a start would run: of several copies of a node only the best, and no single files.
+    pub fn current(&self) -> Vec<NodeRef> {
+        let mut by_id: BTreeMap<Option<NodeId>, NodeRef> = BTreeMap::new();
+        for node in self.refs().filter(|&node| self.nodes[node].metadata_dir().is_some()) {
+            let rank = |node: NodeRef| (node == self.best, self.agrees_with_best(node), self.nodes[node].log_end());
+            let chosen = by_id.entry(self.nodes[node].id()).or_insert(node);
+            if rank(node) > rank(*chosen) {
+                *chosen = node;
+            }
+        }
+        // Beside known nodes, a copy without an identity is most likely a backup of one of them.
+        if by_id.len() > 1 {
+            by_id.remove(&None);
+        }
+        by_id.into_values().collect()
+    }
+
+    /// The voters of which no disk is here. They are unknown, not lost.
+    pub fn absent_voters(&self) -> Vec<NodeId> {
+        let mut ids = self.voters().ids;
+        ids.retain(|id| self.nodes.iter().all(|node| node.id() != Some(*id)));
+        ids
+    }
+
+    /// The history of a node.
+    pub fn history_of(&self, node: NodeRef) -> &History {
+        self.histories.iter().find(|history| history.nodes.contains(&node)).unwrap_or(&self.histories[0])
+    }
+
+    /// Whether a node's log differs from the copy to keep only in length.
+    pub fn agrees_with_best(&self, node: NodeRef) -> bool {
+        self.history_of(self.best).nodes.contains(&node)
+    }
+
+    /// Whether a node's files have errors, or another copy shows that they do.
+    pub fn is_damaged(&self, node: NodeRef) -> bool {
+        self.nodes[node].damage().0 > 0 || self.damaged_headers.contains_key(&node)
+    }
+
+    /// The offsets at which other histories leave this one.
+    fn fork_offsets(&self, history: &History) -> impl Iterator<Item = Offset> {
+        let newest = history.nodes[0];
+        self.forks.iter().filter(move |fork| fork.nodes.contains(&newest)).map(|fork| fork.offset)
+    }
+
+    /// The offset below which a history is known to be committed.
+    fn find_committed(&self, history: &History) -> Option<(Offset, CommitProof)> {
+        let newest = &self.nodes[history.nodes[0]];
+        let snapshots = history.nodes.iter().filter_map(|&node| self.nodes[node].snapshot_end());
+        let mut proofs: Vec<_> = snapshots.map(|end| (end, CommitProof::Snapshot)).collect();
+        // Damage may hide a change of the voters.
+        let is_current =
+            |node: &&NodeRef| !self.is_damaged(**node) && self.nodes[**node].log_end().0 == newest.log_end().0;
+        let voters = Voters::known_to(history.nodes.iter().find(is_current).map_or(newest, |&node| &self.nodes[node]));
+        let mut ends: BTreeMap<Option<NodeId>, Offset> = BTreeMap::new();
+        for (index, node) in self.nodes.iter().enumerate().filter(|(_, node)| voters.contains(node)) {
+            let mut end = node.contiguous_end();
+            if !history.nodes.contains(&index) {
+                end = end.min(self.fork_offsets(history).min().unwrap_or(Offset(0)));
+            }
+            ends.entry(node.id()).and_modify(|known| *known = end.max(*known)).or_insert(end);
+        }
+        let mut ends: Vec<Offset> = ends.into_values().collect();
+        ends.sort_by_key(|end| Reverse(*end));
+        if ends.len() == voters.ids.len() && ends.len() > 1 {
+            proofs.extend(ends.last().map(|end| (*end, CommitProof::AllVoters)));
+        }
+        let is_of_last_epoch = |end: &&Offset| {
+            newest.log.batch_with(end.plus(-1)).is_some_and(|batch| batch.header().epoch == newest.log_end().0)
+        };
+        proofs
+            .extend(ends.get(voters.majority() - 1).filter(is_of_last_epoch).map(|end| (*end, CommitProof::Majority)));
+        proofs.into_iter().filter(|(end, _)| *end > Offset(0)).max_by_key(|(end, _)| *end)
+    }
+
+    fn choose_best(&self) -> NodeRef {
+        let claim = |history: &&History| {
+            let is_rejected = self.forks.iter().any(|fork| fork.rejected == Some(history.nodes[0]));
+            let has_intact = history.nodes.iter().any(|&node| !self.is_damaged(node));
+            // A majority of the voters has records that another history lacks.
+            let is_committed = history.commit_proof == Some(CommitProof::Majority)
+                && self.fork_offsets(history).max().is_some_and(|fork| history.committed_below > fork);
+            (has_intact, !is_rejected, if is_committed { history.nodes.len() } else { 0 })
+        };
+        // Of equal ones `max_by_key` takes the last, and the newest come first.
+        let history = self.histories.iter().rev().max_by_key(claim).unwrap_or(&self.histories[0]);
+        let voters = Voters::known_to(&self.nodes[history.nodes[0]]);
+        let rank = |&index: &NodeRef| {
+            let node = &self.nodes[index];
+            let start = node.batches().next().map_or(node.log_end().1, |batch| batch.header().base_offset);
+            let extent = (node.has_records(), !self.is_damaged(index), node.log_end());
+            (extent, Reverse(node.damage()), Reverse(start), voters.contains(node))
+        };
+        history.nodes.iter().rev().copied().max_by_key(rank).unwrap_or(0)
+    }
+}
+
+/// Groups nodes whose logs differ only in length, newest first. Also returns the pairs that share no offset.
+pub(super) fn split_histories(nodes: &[Arc<Node>]) -> (Vec<Vec<NodeRef>>, Vec<(NodeRef, NodeRef)>) {
+    let mut sorted: Vec<NodeRef> = (0..nodes.len()).collect();
+    // A damaged offset or epoch looks like the newest log, and would draw the shorter copies away from the intact one.
+    let is_suspect = |node| nodes.len() > 1 && find_damaged_header(node, nodes).is_some();
+    sorted.sort_by_cached_key(|&node| {
+        (is_suspect(node), Reverse(nodes[node].log_end()), nodes[node].id(), nodes[node].path())
+    });
+    let (mut histories, mut unconnected) = (Vec::<Vec<NodeRef>>::new(), Vec::new());
+    for node in sorted {
+        let agrees = |history: &mut Vec<NodeRef>| {
+            let shared = overlap(&nodes[history[0]].log, &nodes[node].log);
+            let is_connected = |other: &NodeRef| overlap(&nodes[*other].log, &nodes[node].log).same > 0;
+            if shared.difference.is_some() {
+                return false;
+            }
+            if shared.same == 0 && nodes[node].has_records() && !history[1..].iter().any(is_connected) {
+                unconnected.push((history[0], node));
+            }
+            history.push(node);
+            true
+        };
+        if !histories.iter_mut().any(agrees) {
+            histories.push(vec![node]);
+        }
+    }
+    (histories, unconnected)
+}

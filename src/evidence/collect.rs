@@ -1,0 +1,281 @@
+//! Finds the nodes in a set of paths, and decides which directories and files belong to which node.
+
+use super::lineage::{IdCollision, find_collisions, group};
+use super::{Cluster, Node};
+use crate::error::{Error, ErrorKind};
+use crate::log::{Discovery, Log, Options, ServerProperties, discover};
+use crate::log_dirs::{LogDir, registered};
+use crate::source::Files;
+use std::collections::BTreeSet;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// More than any cluster has. Comparing logs takes quadratic time, and an archive can hold many tiny ones.
+const MAX_NODES: usize = 1000;
+
+/// Everything that was found in a set of paths.
+#[derive(Debug, Default)]
+pub struct Evidence {
+    pub clusters: Vec<Cluster>,
+    /// Clusters that share a cluster.id.
+    pub collisions: Vec<IdCollision>,
+    /// Paths that may hold a node, but could not be read. They could contradict any conclusion about the others.
+    pub unreadable: Vec<Error>,
+    /// Given paths that hold nothing of Kafka's, each with the reason.
+    pub ignored: Vec<Error>,
+}
+
+impl Evidence {
+    /// The evidence of one log by itself. This is how an earlier state is judged: today's disks say nothing about it.
+    pub fn from_log(log: Arc<Log>, config: Option<ServerProperties>) -> Self {
+        let mut node = Node::from_log(log);
+        node.config = config;
+        Self { clusters: vec![Cluster::new(vec![Arc::new(node)])], ..Self::default() }
+    }
+}
+
+/// Finds all nodes in directories, files and archives, and groups them by cluster. `configs` are `server.properties`
+/// files that were given; they take the place of those that are found. Nothing is replayed for a single node.
+pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &Options) -> Evidence {
+    let mut collector = Collector { options, found: Discovery::default(), evidence: Evidence::default() };
+    for path in paths {
+        collector.search(path);
+    }
+    let mut nodes = collector.load_nodes();
+    assign_configs(&mut nodes, configs);
+    nodes.sort_by(|a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
+    let mut evidence = collector.evidence;
+    evidence.clusters = group(nodes.into_iter().map(Arc::new).collect()).into_iter().map(Cluster::new).collect();
+    evidence.collisions = find_collisions(&evidence.clusters);
+    if evidence.clusters.is_empty() {
+        evidence.unreadable.append(&mut evidence.ignored);
+    }
+    evidence
+}
+
+struct Collector<'a> {
+    options: &'a Options,
+    found: Discovery,
+    evidence: Evidence,
+}
+
+impl Collector<'_> {
+    fn search(&mut self, path: &Path) {
+        let files = match self.options.storage(path) {
+            Ok(files) => files,
+            Err(error) => return self.evidence.unreadable.push(error),
+        };
+        if !files.is_dir(path) && path.ends_with("server.properties") {
+            return self.found.configs.push(path.to_owned());
+        }
+        let mut found = match files.is_dir(path).then(|| discover(&files, path)) {
+            Some(Ok(found)) => found,
+            Some(Err(error)) => return self.evidence.unreadable.push(error),
+            None => Discovery::default(),
+        };
+        for archive in std::mem::take(&mut found.archives) {
+            // Most archives near a Kafka installation are something else.
+            match self.options.storage(&archive).and_then(|files| discover(&files, &archive)) {
+                Ok(inside) => found.append(inside),
+                Err(error) => self.evidence.unreadable.push(error),
+            }
+        }
+        if found.has_nodes() || !found.denied.is_empty() {
+            return self.found.append(found);
+        }
+        self.found.configs.append(&mut found.configs);
+        // A single file, or an error that says what it is instead.
+        match Log::open(path, self.options) {
+            Ok(log) => self.found.files.push(log.files().first().map_or(path, |file| file.path()).to_owned()),
+            Err(error) if is_unrelated(&error, &files, path) => self.evidence.ignored.push(error),
+            Err(error) => self.evidence.unreadable.push(error),
+        }
+    }
+
+    fn load_nodes(&mut self) -> Vec<Node> {
+        let Discovery { metadata_dirs, emptied_dirs, files, mut log_dirs, configs, denied, .. } =
+            std::mem::take(&mut self.found);
+        let denied = denied.iter().map(|dir| Error::io(io::ErrorKind::PermissionDenied.into(), dir));
+        self.evidence.unreadable.extend(denied);
+        let mut logs = self.distinct([metadata_dirs, emptied_dirs, files].concat());
+        if let Some(first) = logs.get(MAX_NODES) {
+            let message = format!("more than {MAX_NODES} copies of the metadata; give a subdirectory to see the rest");
+            self.evidence.unreadable.push(Error::io(io::Error::other(message), first));
+            logs.truncate(MAX_NODES);
+        }
+        log_dirs.extend(logs.iter().filter_map(|path| self.home(path)));
+        let mut dirs: Vec<LogDir> = Vec::new();
+        for path in self.distinct(log_dirs) {
+            match LogDir::read(&path, self.options) {
+                Ok(dir) => dirs.push(dir),
+                Err(error) => self.evidence.unreadable.push(error),
+            }
+        }
+        let mut nodes = Vec::new();
+        for path in &logs {
+            let home = self.home(path).and_then(|home| dirs.iter().position(|dir| *dir.path == home));
+            // A second copy of the metadata inside a log directory is only a copy.
+            let home = home
+                .filter(|&index| dirs[index].metadata.as_ref().is_none_or(|own| own.file_name() == path.file_name()));
+            let home = home.map(|index| dirs.remove(index));
+            match Node::load(Some(path), home.into_iter().collect(), self.options) {
+                Ok(node) => nodes.push(node),
+                Err(error) => self.evidence.unreadable.push(error),
+            }
+        }
+        dirs.retain(|dir| dir.properties().is_some() || dir.metadata.is_none());
+        dirs.sort_by_key(|dir| dir.properties().is_none());
+        for dir in dirs {
+            match find_owner(&nodes, &dir) {
+                Some(owner) => nodes[owner].log_dirs.push(dir),
+                None if nodes.len() < 2 * MAX_NODES => self.load_without_log(dir, &mut nodes),
+                None => {}
+            }
+        }
+        if let [node] = nodes.as_mut_slice() {
+            self.add_sibling_disks(node);
+        }
+        for node in &mut nodes {
+            node.config = self.config_beside(node);
+        }
+        for path in configs {
+            self.add_unformatted(&path, &mut nodes);
+        }
+        nodes
+    }
+
+    fn load_without_log(&mut self, dir: LogDir, nodes: &mut Vec<Node>) {
+        match Node::load(None, vec![dir], self.options) {
+            Ok(node) => nodes.push(node),
+            Err(error) => self.evidence.unreadable.push(error),
+        }
+    }
+
+    /// Sorts paths, and keeps one of those that lead to the same place.
+    fn distinct(&self, mut paths: Vec<PathBuf>) -> Vec<PathBuf> {
+        let mut seen = BTreeSet::new();
+        paths.retain(|path| seen.insert(self.files(path).canonical(path)));
+        paths.sort();
+        paths
+    }
+
+    fn files(&self, path: &Path) -> Files {
+        self.options.storage(path).unwrap_or_default()
+    }
+
+    /// The log directory around a metadata directory, unless that is only a copy of the metadata.
+    fn home(&self, metadata: &Path) -> Option<PathBuf> {
+        let files = self.files(metadata);
+        let above = files.above(metadata).filter(|_| files.is_dir(metadata))?;
+        let above = if above == Path::new("") { PathBuf::from(".") } else { above };
+        let is_named = metadata.file_name().is_none_or(|name| name.to_string_lossy().starts_with("__cluster_metadata"));
+        (is_named && files.is_file(&above.join("meta.properties"))).then_some(above)
+    }
+
+    /// The log directories in the same directory as `dir`.
+    fn siblings(&self, dir: &Path) -> Vec<PathBuf> {
+        let files = self.files(dir);
+        let real = files.canonical(dir);
+        let above = files.above(dir).map(|above| if above == Path::new("") { PathBuf::from(".") } else { above });
+        let mut paths = above.and_then(|above| files.list(&above).ok()).unwrap_or_default();
+        paths.retain(|path| files.is_file(&path.join("meta.properties")) && files.canonical(path) != real);
+        paths.sort();
+        paths
+    }
+
+    /// Completes a node of which one disk was given with its other disks, if they are mounted beside it.
+    fn add_sibling_disks(&self, node: &mut Node) {
+        let [own] = node.log_dirs.as_slice() else { return };
+        let is_same_node = |path: &PathBuf| {
+            let other = crate::log::MetaProperties::load(&self.files(path), &path.join("meta.properties"));
+            other.ok().flatten().zip(own.properties()).is_some_and(|(other, own)| {
+                (other.node_id, &other.cluster_id) == (own.node_id, &own.cluster_id)
+                    && (other.directory_id != own.directory_id || own.directory_id.is_none())
+            })
+        };
+        let siblings = self.siblings(&own.path).into_iter().filter(is_same_node);
+        let siblings = siblings.filter_map(|path| LogDir::read(&path, self.options).ok());
+        let (with_log, data): (Vec<_>, Vec<_>) = siblings.partition(|dir| dir.metadata.is_some());
+        if node.log.folder().is_none() {
+            let owner = with_log.into_iter().find_map(|dir| {
+                let owner = Node::load(dir.metadata.clone().as_deref(), vec![dir], self.options).ok()?;
+                registered(owner.state().image(), own.node()?).contains(&own.id()?).then_some(owner)
+            });
+            let Some(mut owner) = owner else { return };
+            owner.log_dirs.append(&mut node.log_dirs);
+            *node = owner;
+        } else if !with_log.is_empty() {
+            // The data directories could belong to either copy.
+            return;
+        }
+        node.log_dirs.extend(data);
+    }
+
+    /// The `server.properties` in or beside a node's log directory. One that other nodes share must name this node.
+    fn config_beside(&self, node: &Node) -> Option<ServerProperties> {
+        let dir = &node.log_dirs.first()?.path;
+        let files = self.files(dir);
+        let above = files.above(dir);
+        let places = [Some(dir.to_path_buf()), above.clone(), above.map(|above| above.join("config"))];
+        let mut paths = places.into_iter().flatten().map(|place| place.join("server.properties"));
+        let config = paths.find_map(|path| ServerProperties::load(&files, &path).ok())?;
+        let is_own = |path: &PathBuf| node.log_dirs.iter().any(|dir| dir.path.file_name() == path.file_name());
+        let is_named = config.log_dirs().iter().any(|named| named.file_name() == files.canonical(dir).file_name());
+        let is_alone = || is_named && self.siblings(dir).iter().all(is_own);
+        (config.node_id() == node.id().map(|id| id.0) && (is_named || config.log_dirs().is_empty()) || is_alone())
+            .then_some(config)
+    }
+
+    /// Adds the node of a `server.properties` whose log directory lies beside it, and is empty.
+    fn add_unformatted(&mut self, path: &Path, nodes: &mut Vec<Node>) {
+        let files = self.files(path);
+        let Ok(config) = ServerProperties::load(&files, path) else { return };
+        let dir = config.log_dirs().first().and_then(|dir| Some(path.with_file_name(dir.file_name()?)));
+        let is_empty = |dir: &PathBuf| files.list(dir).is_ok_and(|all| all.iter().all(|p| p.ends_with("lost+found")));
+        let Some(dir) = dir.filter(|dir| is_empty(dir) && nodes.iter().all(|node| node.path() != dir)) else { return };
+        let node = LogDir::read(&dir, self.options).and_then(|dir| Node::load(None, vec![dir], self.options));
+        if let (Ok(mut node), Some(_)) = (node, config.node_id()) {
+            node.config = Some(config);
+            nodes.push(node);
+        }
+    }
+}
+
+/// Whether a path failed to open only because it is something else, which a directory search would skip too.
+fn is_unrelated(error: &Error, files: &Files, path: &Path) -> bool {
+    let is_named = path.extension().is_some_and(|extension| extension == "checkpoint");
+    let is_damaged = files.archive().is_some() && !files.problems(path).is_empty();
+    matches!(error.kind(), ErrorKind::NoMetadata | ErrorKind::NotMetadata { .. }) && !is_named && !is_damaged
+}
+
+/// The node to which a log directory without a metadata log belongs: the nearest one with its node id.
+fn find_owner(nodes: &[Node], dir: &LogDir) -> Option<usize> {
+    let cluster_id = dir.properties().and_then(|file| file.cluster_id.as_deref());
+    let is_sibling = |node: &Node| node.path().parent() == dir.path.parent();
+    let fits = |node: &Node| match dir.node() {
+        // A disk of another cluster in the same machine stops the node, so it belongs to it.
+        Some(id) => {
+            node.id().is_some_and(|own| own.0 == id)
+                && (node.cluster_id() == cluster_id || node.has_records() && is_sibling(node))
+        }
+        None => is_sibling(node) && nodes.iter().filter(|other| is_sibling(other)).count() == 1,
+    };
+    let nearness = |node: &Node| node.path().iter().zip(dir.path.iter()).take_while(|(a, b)| a == b).count();
+    let candidates = || nodes.iter().enumerate().filter(|(_, node)| !node.log_dirs.is_empty() && fits(node));
+    let (index, nearest) = candidates().max_by_key(|(_, node)| nearness(node))?;
+    (candidates().filter(|(_, node)| nearness(node) == nearness(nearest)).count() == 1).then_some(index)
+}
+
+/// Gives each file to the nodes that it names. The only file belongs to the only node, whatever it says.
+fn assign_configs(nodes: &mut [Node], configs: &[ServerProperties]) {
+    let is_only = nodes.len() == 1 && configs.len() == 1;
+    for node in nodes {
+        let fits = |config: &&ServerProperties| {
+            is_only || config.node_id().is_none_or(|id| node.id().is_some_and(|own| own.0 == id))
+        };
+        if let Some(config) = configs.iter().find(fits) {
+            node.config = Some(config.clone());
+        }
+    }
+}

@@ -1,0 +1,175 @@
+//! Finds where two histories diverge, and why.
+
+use super::overlap::{Difference, overlap};
+use super::{Node, NodeRef};
+use crate::ids::{NodeId, Offset};
+use crate::image::EpochLeader;
+use crate::text::listed;
+use serde::Serialize;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// Two histories that diverge.
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Fork {
+    /// The index of the newest node of each history. The first would win an election.
+    pub nodes: [NodeRef; 2],
+    /// The first offset at which their records differ.
+    pub offset: Offset,
+    /// The last offset that they have in common, if any.
+    pub last_common: Option<Offset>,
+    pub kind: ForkKind,
+    /// The one of `nodes` whose history has no claim to be kept, if the files show that.
+    pub rejected: Option<NodeRef>,
+    /// The evidence for `kind`, for people.
+    pub reasons: Vec<String>,
+}
+
+/// Why two histories diverge.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum ForkKind {
+    /// The second has a tail that is not known to be committed. It truncates that when it follows the first.
+    UncommittedTail,
+    /// Both sides were treated as committed, or one epoch has two leaders.
+    SplitBrain,
+    /// The rejected side is a new log, which its nodes began after they were formatted again.
+    Reformatted,
+    /// A disk was restored to an earlier state and went on from there. The rejected side is its former future.
+    Reset,
+}
+
+/// Whether the same node continues in both histories at the same time. A node that truncates an old leader's tail never
+/// extends it, so one history must have started from a copy of the other.
+pub(super) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
+    /// An isolated leader resigns well within this many milliseconds.
+    const RESIGNATION: i64 = 60_000;
+    let (l, r) = (&left[0], &right[0]);
+    let Some(difference) = overlap(&l.log, &r.log).difference else { return false };
+    let ids = |side: &[Arc<Node>]| -> BTreeSet<Option<NodeId>> {
+        side.iter().filter(|node| node.log_end().1 > difference.offset).map(|node| node.id()).collect()
+    };
+    let shared: Vec<_> = ids(left).intersection(&ids(right)).copied().collect();
+    let leaders = first_leader(l, difference.offset).zip(first_leader(r, difference.offset));
+    let is_split = shared == [None] && leaders.is_some_and(|(one, other)| are_disjoint(one, other));
+    if shared.is_empty() || is_split || is_reset(l, r, &difference) {
+        return false;
+    }
+    let is_alone = [l, r].iter().all(|node| node.voter_ids().len() == 1);
+    let (old, (begun, _), new) =
+        if difference.left.1 < difference.right.1 { (l, difference.right, r) } else { (r, difference.left, l) };
+    let begun = new.log.origin(begun).map_or(i64::MAX, |origin| origin.time.0);
+    let ended = old.state().image().provenance().time.0;
+    difference.left.1 == difference.right.1 || is_alone || ended > begun.saturating_add(RESIGNATION)
+}
+
+/// Which of two nodes had written its last record before the other wrote the first that differs: 0 or 1.
+fn ended_first(left: &Node, right: &Node, difference: &Difference) -> Option<usize> {
+    let ends_before = |old: &Node, new: &Node, record| {
+        new.log.origin(record).is_some_and(|origin| old.state().image().provenance().time < origin.time)
+    };
+    [ends_before(left, right, difference.right.0), ends_before(right, left, difference.left.0)]
+        .iter()
+        .position(|is| *is)
+}
+
+/// Whether these are two lives of the only voter's disk, one after the other.
+fn is_reset(left: &Node, right: &Node, difference: &Difference) -> bool {
+    let is_same_disk = left.directory_id().is_some() && left.directory_id() == right.directory_id();
+    is_same_disk && left.voter_ids().len() == 1 && ended_first(left, right, difference).is_some()
+}
+
+/// Compares two histories, each given by its nodes, newest first. `left` is the one further ahead.
+pub(super) fn find_fork(all: &[Arc<Node>], left: &[NodeRef], right: &[NodeRef]) -> Option<Fork> {
+    let nodes = [left[0], right[0]];
+    let (l, r) = (&all[left[0]], &all[right[0]]);
+    let shared = overlap(&l.log, &r.log);
+    let difference = shared.difference?;
+    let (offset, last_common) = (difference.offset, shared.last_common.map(|(offset, _)| offset));
+    let fork = |kind, rejected, reasons| Some(Fork { nodes, offset, last_common, kind, rejected, reasons });
+    match ended_first(l, r, &difference) {
+        Some(old) if is_reset(l, r, &difference) => return fork(ForkKind::Reset, Some(nodes[old]), Vec::new()),
+        Some(old) if offset == Offset(0) && !shared.converges => {
+            let is_voter = |id| all[nodes[old]].voter_ids().contains(&id);
+            if all[nodes[1 - old]].voter_ids().into_iter().all(is_voter) {
+                return fork(ForkKind::Reformatted, Some(nodes[1 - old]), Vec::new());
+            }
+        }
+        _ => {}
+    }
+    // Raft: any two majorities of a voter set overlap, an epoch has one leader, and a leader has every committed record.
+    // Each proof of a split brain is a violation of one of these.
+    let mut proofs = Vec::new();
+    let epoch = difference.left.1;
+    if epoch == difference.right.1 {
+        // Kafka: a follower truncates where its epochs diverge from the leader's, and assumes that earlier records match.
+        proofs.push(format!(
+            "both records at offset {offset} have epoch {epoch}, but an epoch has one leader; Kafka compares only \
+             epochs, so a restart does not fix it"
+        ));
+    }
+    // Later elections prove nothing: the voters may have been replaced one by one.
+    let leaders = [first_leader(l, offset), first_leader(r, offset)];
+    let votes = |leader: &EpochLeader| {
+        format!("leader {} of epoch {} got votes only from {}", leader.leader, leader.epoch, listed(&leader.granting))
+    };
+    if let [Some(one), Some(other)] = leaders
+        && are_disjoint(one, other)
+    {
+        proofs.push(format!("{}, and {}", votes(one), votes(other)));
+    }
+    // The typical case is a node that was started with a different voter list and elected itself.
+    let mut minorities = nodes.into_iter().zip(leaders).filter_map(|(node, leader)| {
+        let leader = leader.filter(|leader| !leader.granting.is_empty())?;
+        let voters = voters_before(&all[node], offset)?;
+        let granted = leader.granting.iter().filter(|id| voters.contains(id)).count();
+        (granted <= voters.len() / 2).then_some((node, leader, voters))
+    });
+    let minority = minorities.next().filter(|_| minorities.next().is_none());
+    if let Some((_, leader, voters)) = minority {
+        proofs.push(format!("{}, which is not a majority of the earlier voters {}", votes(leader), listed(voters)));
+    }
+    if let Some(end) = right.iter().filter_map(|&node| all[node].snapshot_end()).max().filter(|end| *end > offset) {
+        let last = end.plus(-1);
+        proofs.push(format!(
+            "the older side has a snapshot up to offset {last}, and snapshots have only committed records"
+        ));
+    }
+    if !proofs.is_empty() {
+        return fork(ForkKind::SplitBrain, minority.map(|(node, ..)| node), proofs);
+    }
+    let (last, older) = (r.log_end().1.plus(-1), difference.right.1);
+    let reason = format!("nothing proves that offsets {offset} to {last} of epoch {older} were committed");
+    fork(ForkKind::UncommittedTail, None, vec![reason])
+}
+
+/// The first leader whose epoch begins at this offset or later.
+fn first_leader(node: &Node, from: Offset) -> Option<&Arc<EpochLeader>> {
+    let mut leaders = node.state().image().quorum().leaders().iter();
+    leaders.find(|leader| {
+        let origin = node.log.origin(leader.record);
+        origin.is_some_and(|origin| !origin.in_checkpoint && origin.offset >= from)
+    })
+}
+
+/// The voters of a static quorum before offset `at`. `None` for a dynamic quorum, whose voters may have changed since
+/// the last election.
+fn voters_before(node: &Node, at: Offset) -> Option<&[NodeId]> {
+    let quorum = node.state().image().quorum();
+    let earlier = |leader: &&Arc<EpochLeader>| {
+        let origin = node.log.origin(leader.record);
+        origin.is_some_and(|origin| origin.in_checkpoint || origin.offset < at)
+    };
+    let last = quorum.leaders().iter().rev().find(earlier);
+    let known = last.filter(|last| quorum.voters().is_none() && !last.voters.is_empty())?;
+    Some(&known.voters)
+}
+
+/// Whether no node voted in both elections, so that they cannot belong to one quorum.
+fn are_disjoint(one: &EpochLeader, other: &EpochLeader) -> bool {
+    let voted: BTreeSet<NodeId> = one.granting.iter().copied().collect();
+    !voted.is_empty() && !other.granting.is_empty() && !other.granting.iter().any(|node| voted.contains(node))
+}

@@ -1,0 +1,209 @@
+//! One node's files: its copy of the metadata log, its log directories and its configuration.
+
+use crate::error::Result;
+use crate::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
+use crate::image::State;
+use crate::log::{Batch, FileKind, Log, METADATA_FOLDER, MetaProperties, Options, Record, ServerProperties};
+use crate::log_dirs::LogDir;
+use crate::problem::{Code, Problems, Severity};
+use crate::record::{Frame, NoOpRecord};
+use crate::verify::{check_epochs, check_loaded};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+
+/// The epoch of a log's last record, and the offset after it. Raft compares logs in this order.
+pub type LogEnd = (Epoch, Offset);
+
+/// One node's files at one time. Two backups of a node are two `Node`s.
+#[derive(Debug)]
+pub struct Node {
+    /// Its copy of the metadata. It has no files if the node has none.
+    pub log: Arc<Log>,
+    /// Its log directories, first the one that has or would have the metadata. Empty if only the metadata is here.
+    pub log_dirs: Vec<LogDir>,
+    /// Its `server.properties`, if one was given or lies beside a log directory.
+    pub config: Option<ServerProperties>,
+    state: OnceLock<State>,
+    problems: OnceLock<Problems>,
+}
+
+impl Node {
+    /// A node of which only the metadata is known.
+    pub fn from_log(log: Arc<Log>) -> Self {
+        Self { log, log_dirs: Vec::new(), config: None, state: OnceLock::new(), problems: OnceLock::new() }
+    }
+
+    /// Opens the metadata at `metadata`, or else what formatting left in the first log directory.
+    pub(super) fn load(metadata: Option<&Path>, log_dirs: Vec<LogDir>, options: &Options) -> Result<Self> {
+        let log = match metadata {
+            Some(path) => Log::open(path, options)?,
+            None => Log::open_formatted(log_dirs.first().map_or(Path::new(""), |dir| &dir.path), options)?,
+        };
+        Ok(Self { log_dirs, ..Self::from_log(Arc::new(log)) })
+    }
+
+    /// Reads the same directories again, typically through an overlay.
+    ///
+    /// # Errors
+    /// As [`Log::open`].
+    pub fn reload(&self, options: &Options) -> Result<Self> {
+        let log_dirs = self.log_dirs.iter().map(|dir| LogDir::read(&dir.path, options)).collect::<Result<Vec<_>>>()?;
+        let own = self.metadata_dir().or_else(|| Some(self.log.path().to_owned()));
+        let exists = |path: &PathBuf| options.storage(path).is_ok_and(|files| files.is_dir(path));
+        let metadata = log_dirs.first().and_then(|dir| dir.metadata.clone()).or(own.filter(exists));
+        if metadata.is_none() && log_dirs.is_empty() {
+            return Ok(Self::from_log(Arc::new(Log::open_formatted(self.path(), options)?)));
+        }
+        Ok(Self { config: self.config.clone(), ..Self::load(metadata.as_deref(), log_dirs, options)? })
+    }
+
+    /// Its log directory, or its metadata directory or file if that is all there is.
+    pub fn path(&self) -> &Path {
+        match (self.log_dirs.first(), self.log.folder()) {
+            (Some(dir), _) => &dir.path,
+            (None, Some(dir)) if dir.ends_with(METADATA_FOLDER) => {
+                dir.parent().filter(|parent| *parent != Path::new("")).unwrap_or(dir)
+            }
+            (None, dir) => dir.unwrap_or(self.log.path()),
+        }
+    }
+
+    /// Where its metadata log is, or would be. `None` for a single file, on which no node can start.
+    pub fn metadata_dir(&self) -> Option<PathBuf> {
+        let expected = || Some(self.log_dirs.first()?.path.join(METADATA_FOLDER));
+        self.log.folder().map(Path::to_owned).or_else(expected)
+    }
+
+    /// The state that its newest complete snapshot and its log give. It is read on first use.
+    pub fn state(&self) -> &State {
+        self.state.get_or_init(|| {
+            let mut state = State::read(Arc::clone(&self.log));
+            state.add_problems(check_epochs(&state));
+            state
+        })
+    }
+
+    /// Supplies [`Node::state`], with the problems of `check_epochs`, from a replay that was needed anyway.
+    pub fn cache_state(&self, state: &State) {
+        self.state.get_or_init(|| state.clone());
+    }
+
+    /// What is wrong with the files that Kafka loads at a start.
+    pub fn problems(&self) -> &Problems {
+        self.problems.get_or_init(|| {
+            let mut problems = self.state().problems().clone();
+            problems.extend(check_loaded(&self.log));
+            problems
+        })
+    }
+
+    /// The `meta.properties` that belongs to its metadata.
+    pub fn identity(&self) -> Option<&MetaProperties> {
+        self.log.side_files().meta_properties.as_ref()
+    }
+
+    /// `node.id`, from `meta.properties`, or from `server.properties` if the disk is not formatted.
+    pub fn id(&self) -> Option<NodeId> {
+        self.identity().and_then(|file| file.node_id).or_else(|| self.config.as_ref()?.node_id().map(NodeId))
+    }
+
+    pub fn cluster_id(&self) -> Option<&str> {
+        self.log.side_files().cluster_id()
+    }
+
+    pub fn directory_id(&self) -> Option<Uuid> {
+        self.identity()?.directory_id
+    }
+
+    /// Whether it is a broker in ZooKeeper mode, which has no metadata log.
+    pub fn uses_zookeeper(&self) -> bool {
+        self.identity().is_some_and(|file| file.version == 0) && self.log.folder().is_none()
+    }
+
+    /// Whether it has any record of a cluster, as opposed to what formatting wrote.
+    pub fn has_records(&self) -> bool {
+        self.log.end().map_or(self.log.checkpoint().is_some(), |end| end > Offset(0))
+    }
+
+    /// Whether it has neither records nor partitions, like a node that is new.
+    pub fn is_blank(&self) -> bool {
+        !self.has_records() && self.log_dirs.iter().all(|dir| dir.folders.is_empty())
+    }
+
+    /// The end of its readable records, damage notwithstanding.
+    pub fn log_end(&self) -> LogEnd {
+        let last = self.batches().next_back().map(|batch| batch.header().epoch);
+        let snapshot = self.log.checkpoint().and_then(|file| file.kind().epoch());
+        (last.max(snapshot).unwrap_or(Epoch(-1)), self.log.end().unwrap_or(Offset(0)))
+    }
+
+    /// The offset after the records that follow each other without a missing one.
+    pub fn contiguous_end(&self) -> Offset {
+        let mut end = self.log.segments().first().and_then(|file| match file.kind() {
+            FileKind::Segment { base } => Some(base),
+            _ => None,
+        });
+        end = end.max(self.snapshot_end());
+        for batch in self.batches() {
+            if end.is_some_and(|end| batch.header().base_offset > end) {
+                break;
+            }
+            end = end.max(Some(batch.header().next_offset()));
+        }
+        end.unwrap_or(Offset(0)).min(self.log_end().1)
+    }
+
+    /// Where its newest complete snapshot ends.
+    pub fn snapshot_end(&self) -> Option<Offset> {
+        self.log.checkpoint()?.kind().end()
+    }
+
+    /// The number of errors and of warnings about damaged files.
+    pub fn damage(&self) -> (u64, u64) {
+        let (mut errors, mut warnings) = (0, 0);
+        for (code, severity, count) in self.problems().counts().filter(|(code, ..)| code.is_damage()) {
+            // A snapshot with a wrong end offset in its name makes the copy seem further ahead.
+            if severity == Severity::Error || code == Code::SnapshotMismatch {
+                errors += count;
+            } else if severity == Severity::Warning {
+                warnings += count;
+            }
+        }
+        (errors, warnings)
+    }
+
+    /// The voters that it knows of: from its log or quorum-state, or else from its configuration.
+    pub fn voter_ids(&self) -> Vec<NodeId> {
+        let mut ids = self.state().image().quorum().voter_ids();
+        if ids.is_empty() {
+            let configured = self.config.as_ref().and_then(|file| file.static_voters().ok());
+            ids.extend(configured.into_iter().flatten().map(NodeId));
+        }
+        ids.sort_unstable();
+        ids.dedup();
+        ids
+    }
+
+    /// When its first and its last record were written.
+    pub fn times(&self) -> Option<(Timestamp, Timestamp)> {
+        let first = self.batches().next()?.header().base_timestamp;
+        Some((first, self.state().image().provenance().time.max(first)))
+    }
+
+    /// The applicable batches of its segments.
+    pub(super) fn batches(&self) -> impl DoubleEndedIterator<Item = Batch<'_>> {
+        self.log.segments().iter().flat_map(|file| self.log.batches_of(file)).filter(Batch::counts)
+    }
+}
+
+/// The records from offset `from` on that change the state: all but control records and `NoOpRecord`s.
+pub fn changes(log: &Log, from: Offset) -> impl Iterator<Item = Record<'_>> {
+    let batches = log.segments().iter().flat_map(|file| log.batches_of(file));
+    let batches = batches.filter(move |batch| batch.header().next_offset() > from && !batch.header().is_control());
+    let records = batches.filter(Batch::counts).flat_map(|batch| batch.records().map_while(std::result::Result::ok));
+    records.filter(move |record| record.offset() >= from && !is_no_op(record))
+}
+
+pub(super) fn is_no_op(record: &Record<'_>) -> bool {
+    Frame::parse(record.value().unwrap_or_default()).is_ok_and(|frame| frame.api_key == NoOpRecord::API_KEY)
+}

@@ -1,0 +1,154 @@
+//! Compares two logs record by record, up to the first difference.
+
+use super::node::is_no_op;
+use crate::ids::{Epoch, Offset};
+use crate::log::{Batch, Log, Record, Records};
+use crate::source::RecordRef;
+
+/// What two logs have in common.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Overlap {
+    /// The number of identical records.
+    pub same: u64,
+    /// Offset and epoch of the last of them.
+    pub last_common: Option<(Offset, Epoch)>,
+    /// The first record that differs.
+    pub difference: Option<Difference>,
+    /// The first of some differing records that change no state, and after which the logs agree again. That is no
+    /// `difference`: it happens when the voter list of a static quorum is changed early in its life.
+    pub harmless: Option<Offset>,
+    /// Whether the logs end in the same batches despite a `difference`. They then follow one leader.
+    pub converges: bool,
+}
+
+/// The first offset at which two logs hold different records.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Difference {
+    pub offset: Offset,
+    /// The record in the left log, and its epoch.
+    pub left: (RecordRef, Epoch),
+    /// The record in the right log, and its epoch.
+    pub right: (RecordRef, Epoch),
+}
+
+/// Compares the offset range that both logs cover. Only batches with a valid CRC count.
+///
+/// Replicas store the leader's batches byte for byte, so whole batches are compared first. If the bytes differ (a log
+/// copied record by record, another codec), records are compared by epoch, control flag, timestamp, key and value.
+// Kafka: the fetching replica appends the leader's batches as they are (KafkaRaftClient).
+pub fn overlap(left: &Log, right: &Log) -> Overlap {
+    let (mut a, mut b) = (Side::new(left), Side::new(right));
+    let mut overlap = Overlap::default();
+    loop {
+        if a.records.is_none()
+            && b.records.is_none()
+            && let (Some(x), Some(y)) = (a.batch, b.batch)
+            && x.bytes() == y.bytes()
+        {
+            overlap.add_common(
+                u64::try_from(x.header().count).unwrap_or(0),
+                x.header().last_offset(),
+                x.header().epoch,
+            );
+            a.next_batch();
+            b.next_batch();
+            continue;
+        }
+        let (Some((x, batch_x)), Some((y, batch_y))) = (a.peek(), b.peek()) else {
+            return overlap;
+        };
+        if x.offset() != y.offset() {
+            // One log starts earlier, or the other is damaged here.
+            let behind = if x.offset() < y.offset() { &mut a } else { &mut b };
+            behind.skip();
+            continue;
+        }
+        let epochs = (batch_x.header().epoch, batch_y.header().epoch);
+        if same(&x, &batch_x, &y, &batch_y) {
+            overlap.add_common(1, x.offset(), epochs.0);
+        } else {
+            let (left_record, right_record) = ((x.reference(), epochs.0), (y.reference(), epochs.1));
+            overlap.difference.get_or_insert(Difference { offset: x.offset(), left: left_record, right: right_record });
+            let is_idle = |record, batch: &Batch<'_>| batch.header().is_control() || is_no_op(record);
+            if epochs.0 != epochs.1 || !is_idle(&x, &batch_x) || !is_idle(&y, &batch_y) {
+                let last = left.log_end().min(right.log_end()).unwrap_or_default().plus(-1);
+                let batches = left.batch_with(last).zip(right.batch_with(last));
+                overlap.converges = batches.is_some_and(|(x, y)| x.bytes() == y.bytes());
+                return overlap;
+            }
+        }
+        a.skip();
+        b.skip();
+    }
+}
+
+impl Overlap {
+    fn add_common(&mut self, count: u64, last: Offset, epoch: Epoch) {
+        self.harmless = self.harmless.or(self.difference.take().map(|difference| difference.offset));
+        self.same += count;
+        self.last_common = Some((last, epoch));
+    }
+}
+
+/// The first offset at which two copies of a log hold different records.
+pub fn first_difference(left: &Log, right: &Log) -> Option<Offset> {
+    Some(overlap(left, right).difference?.offset)
+}
+
+fn same(x: &Record<'_>, in_x: &Batch<'_>, y: &Record<'_>, in_y: &Batch<'_>) -> bool {
+    in_x.header().epoch == in_y.header().epoch
+        && in_x.header().is_control() == in_y.header().is_control()
+        && x.timestamp() == y.timestamp()
+        && x.key() == y.key()
+        && x.value() == y.value()
+}
+
+/// A cursor over one log that advances by batch, or by record within a batch.
+struct Side<'a> {
+    batches: Box<dyn Iterator<Item = Batch<'a>> + 'a>,
+    batch: Option<Batch<'a>>,
+    records: Option<Records<'a>>,
+    record: Option<Record<'a>>,
+}
+
+impl<'a> Side<'a> {
+    fn new(log: &'a Log) -> Self {
+        let batches = log.segments().iter().flat_map(|file| log.batches_of(file));
+        let mut side =
+            Self { batches: Box::new(batches.filter(Batch::counts)), batch: None, records: None, record: None };
+        side.next_batch();
+        side
+    }
+
+    fn next_batch(&mut self) {
+        self.batch = self.batches.next();
+        self.records = None;
+        self.record = None;
+    }
+
+    /// The record that comes next, with its batch.
+    fn peek(&mut self) -> Option<(Record<'a>, Batch<'a>)> {
+        loop {
+            let batch = self.batch?;
+            if let Some(record) = &self.record {
+                return Some((*record, batch));
+            }
+            let records = self.records.get_or_insert_with(|| batch.records());
+            // Skip unreadable records: the caller notices the missing offsets.
+            match records.next() {
+                Some(Ok(record)) => self.record = Some(record),
+                Some(Err(_)) => {}
+                None => self.next_batch(),
+            }
+        }
+    }
+
+    /// Consumes the peeked record.
+    fn skip(&mut self) {
+        let is_last = self.record.take().zip(self.batch).is_some_and(|(r, b)| r.offset() == b.header().last_offset());
+        // Back at a batch boundary, whole batches can be compared again.
+        if is_last {
+            self.next_batch();
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! Checks that snapshots with the same id contain the same state on every node.
+//!
+//! Each node writes its own snapshot from the same records, so the bytes differ but the content should not. If it does,
+//! nodes that start from them diverge permanently, even if their logs agree.
+
+use super::{Cluster, NodeRef};
+use crate::diff::{Difference, Selection, diff};
+use crate::ids::Offset;
+use crate::image::State;
+use crate::log::{FileKind, Log};
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::path::Path;
+use std::sync::Arc;
+
+const MAX_LISTED: usize = 10;
+
+/// Two snapshots with the same id but different content.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SnapshotMismatch {
+    /// The first node that has the snapshot and the node that differs, each with its file.
+    pub files: [(NodeRef, Arc<Path>); 2],
+    /// How many objects differ.
+    pub objects: u64,
+    /// The tree paths of the first ten.
+    pub paths: Vec<String>,
+}
+
+/// Compares each snapshot with the first one that has the same id in its history. Skips damaged snapshots, so that
+/// damage is not reported as a difference. This reads every snapshot that two nodes share.
+pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
+    let mut by_id = BTreeMap::<_, Vec<(NodeRef, Arc<Path>)>>::new();
+    for (index, node) in cluster.nodes.iter().enumerate() {
+        for path in node.log.snapshot_paths() {
+            // format writes the 0-0 snapshot independently on each node.
+            if let Some(FileKind::Checkpoint { end, epoch }) = FileKind::of_finished_checkpoint(path)
+                && end > Offset(0)
+            {
+                let history = cluster.history_of(index).nodes[0];
+                by_id.entry((history, end, epoch)).or_default().push((index, Arc::clone(path)));
+            }
+        }
+    }
+    let read = |(node, path): (NodeRef, Arc<Path>)| {
+        let state = State::read(Arc::new(Log::open(&path, cluster.nodes[node].log.options()).ok()?));
+        (!state.problems().is_damaged()).then_some(((node, path), state))
+    };
+    let mut found = Vec::new();
+    for files in by_id.into_values().filter(|files| files.len() > 1) {
+        let mut readable = files.into_iter().filter_map(read);
+        let Some((first, expected)) = readable.next() else { continue };
+        for (other, state) in readable {
+            let mut mismatch = SnapshotMismatch { files: [first.clone(), other], objects: 0, paths: Vec::new() };
+            let Ok(()) = diff(&expected, &state, &Selection::of_snapshot(), &mut |difference: Difference| {
+                mismatch.objects += 1;
+                if mismatch.paths.len() < MAX_LISTED {
+                    mismatch.paths.push(difference.path());
+                }
+                Ok::<_, Infallible>(())
+            });
+            found.extend((mismatch.objects > 0).then_some(mismatch));
+        }
+    }
+    found
+}

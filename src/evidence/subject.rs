@@ -1,0 +1,45 @@
+//! What an answer is about: the same in the JSON of every command.
+
+use super::incomplete::Incomplete;
+use crate::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
+use crate::image::State;
+use serde::Serialize;
+use std::path::Path;
+
+/// Whose copy of the metadata it is, and up to where it was read.
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Subject {
+    /// The metadata directory, or the file.
+    pub path: String,
+    /// From meta.properties, like the next two fields.
+    pub cluster_id: Option<String>,
+    pub node_id: Option<NodeId>,
+    pub directory_id: Option<Uuid>,
+    /// The last record in the state, -1 when there is none.
+    pub offset: Offset,
+    pub epoch: Epoch,
+    pub time: Timestamp,
+    /// Records of a newer Kafka that could not be applied: this is not the state of the cluster. Absent when there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub incomplete: Option<Incomplete>,
+}
+
+impl Subject {
+    /// `path` is what was asked about.
+    pub fn of(state: &State, path: &Path) -> Self {
+        let (log, at) = (state.image().log(), state.image().provenance());
+        let meta = log.side_files().meta_properties.as_ref();
+        Self {
+            path: log.folder().unwrap_or(path).to_string_lossy().into_owned(),
+            cluster_id: meta.and_then(|meta| meta.cluster_id.clone()),
+            node_id: meta.and_then(|meta| meta.node_id),
+            directory_id: meta.and_then(|meta| meta.directory_id),
+            offset: at.offset,
+            epoch: at.epoch,
+            time: at.time,
+            incomplete: Incomplete::of(state),
+        }
+    }
+}

@@ -1,0 +1,182 @@
+//! Steps, conditions and losses in English. Text is output only: nothing reads it back.
+
+use super::{Action, Condition, FileEdit, Plan, Safety, Step};
+use crate::diagnosis::name_voters;
+use crate::evidence::{Cluster, NodeRef};
+use crate::predict::{Loss, ReplicaFate};
+use crate::problem::Command;
+use crate::text::{Thousands, counted, listed, shell_word};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+fn quote(path: &Path) -> String {
+    shell_word(&path.to_string_lossy()).into_owned()
+}
+
+/// Every path: a step that leaves one out cannot be followed.
+fn quote_all(paths: &[PathBuf]) -> String {
+    paths.iter().map(|path| quote(path)).collect::<Vec<_>>().join(", ")
+}
+
+/// Running nodes by their ids. Unlike in other lists, none is left out.
+fn name_all(cluster: &Cluster, nodes: &[NodeRef]) -> String {
+    let ids: Option<Vec<String>> = nodes.iter().map(|&node| Some(cluster.nodes[node].id()?.to_string())).collect();
+    match ids.as_deref() {
+        _ if nodes.len() > 1 && nodes.len() == cluster.current().len() => "all nodes".to_owned(),
+        Some([id]) => format!("node {id}"),
+        Some([first @ .., last]) => format!("nodes {} and {last}", first.join(", ")),
+        _ => cluster.names(nodes),
+    }
+}
+
+impl Step {
+    /// An instruction with its condition, without a capital or a full stop. Names are not escaped for a terminal.
+    pub fn describe(&self, cluster: &Cluster) -> String {
+        let own = match &self.action {
+            Action::Fix { fix, .. } => fix.when.map(str::to_owned),
+            _ => None,
+        };
+        let condition = own.or_else(|| self.only_if.as_ref().map(Condition::describe));
+        condition.map_or_else(String::new, |condition| condition + ": ") + &self.action.describe(cluster)
+    }
+}
+
+impl Action {
+    fn describe(&self, cluster: &Cluster) -> String {
+        match self {
+            Self::Stop { nodes } => {
+                let them = if nodes.len() == 1 { "it" } else { "them" };
+                format!("stop {}, and keep {them} from restarting", name_all(cluster, nodes))
+            }
+            Self::Backup { paths } => format!("save a copy of {}", quote_all(paths)),
+            Self::Inspect { voters } if voters.is_empty() => {
+                "run `kraftlens audit` on the directories of all controllers together".to_owned()
+            }
+            Self::Inspect { voters } => {
+                format!("run `kraftlens audit` again, together with the metadata of {}", name_voters(voters))
+            }
+            Self::FindCopy => {
+                "look for a complete copy of the metadata, on any broker or in a backup, and audit it together with these".to_owned()
+            }
+            Self::Edit { edit, .. } => edit.describe(),
+            Self::Start { nodes } => format!("start {}", name_all(cluster, nodes)),
+            Self::WaitForLeader { offset, .. } => {
+                format!("wait until there is a leader, and a majority of the voters is past offset {offset}")
+            }
+            Self::ReplaceVoter { voter, directory_id, source } => {
+                let directory = directory_id.map_or_else(String::new, |id| format!(" and directory.id={id}"));
+                let log = cluster.nodes[*source].metadata_dir().unwrap_or_default();
+                format!(
+                    "give a new disk a copy of {} and of the meta.properties beside it, with node.id={voter}{directory}; \
+                     start it before any broker",
+                    quote(&log)
+                )
+            }
+            Self::Fix { fix, .. } => fix.action.clone(),
+        }
+    }
+
+    /// The command that carries out the step, or shows when it is done.
+    pub fn command(&self) -> Option<&Command> {
+        match self {
+            Self::WaitForLeader { command, .. } => Some(command),
+            Self::Fix { fix, .. } => fix.command.as_ref(),
+            _ => None,
+        }
+    }
+}
+
+impl FileEdit {
+    fn describe(&self) -> String {
+        match self {
+            Self::MoveAway { paths } => format!("move {} out of the log directory", quote_all(paths)),
+            Self::Rename { from, to } => {
+                format!("rename {} to {}", quote(from), quote(Path::new(to.file_name().unwrap_or_default())))
+            }
+            Self::CopyLog { from, to } => {
+                format!(
+                    "put a copy of {} in place of {}, with none of the old files left in it",
+                    quote(from),
+                    quote(to)
+                )
+            }
+            Self::WriteIdentity { path, lines } => {
+                format!("write {} with only these lines: {}", quote(path), lines.join(" "))
+            }
+            Self::ChangeOwner { path, uid } => {
+                format!("give the files back to Kafka's user: `chown -R {uid} {}`", quote(path))
+            }
+        }
+    }
+}
+
+impl Condition {
+    /// A clause that begins with "if" or "once".
+    pub fn describe(&self) -> String {
+        match self {
+            Self::HasLeader => "once there is a leader".to_owned(),
+            Self::LeaderHas { offset } => format!("if a running leader has offset {offset}"),
+            Self::VotersLost { voters } if voters.len() == 1 => format!("if {} is lost", name_voters(voters)),
+            Self::VotersLost { voters } => format!("if {} are lost", name_voters(voters)),
+            Self::LossAccepted => "if you accept the loss".to_owned(),
+        }
+    }
+}
+
+impl Loss {
+    /// One phrase for each kind of loss.
+    pub fn describe(&self) -> Vec<String> {
+        let ranges = self
+            .offsets
+            .iter()
+            .map(|(first, last)| if first == last { first.to_string() } else { format!("{first} to {last}") });
+        let ranges: Vec<String> = ranges.collect();
+        let mut phrases = Vec::new();
+        if !ranges.is_empty() {
+            let objects =
+                if self.objects.is_empty() { String::new() } else { format!(", with {}", listed(&self.objects)) };
+            phrases.push(format!("the metadata at offsets {}{objects}", listed(&ranges)));
+        }
+        for (fate, how) in [
+            (ReplicaFate::Strayed, "renamed to -stray"),
+            (ReplicaFate::Truncated, "truncated to match an empty leader"),
+            (
+                ReplicaFate::Deleted,
+                "whose deletion Kafka completes; save the -delete directories if that was a mistake",
+            ),
+        ] {
+            let replicas = self.replicas.iter().filter(|replica| replica.fate == fate);
+            let topics: Vec<&str> =
+                replicas.clone().map(|replica| &*replica.topic).collect::<BTreeSet<_>>().into_iter().collect();
+            if !topics.is_empty() {
+                let count = counted(Thousands(replicas.count() as u64), "replica", "replicas");
+                phrases.push(format!("the messages in {count} of {}, {how}", listed(&topics)));
+            }
+        }
+        phrases
+    }
+}
+
+impl Plan {
+    /// What matters most, in a sentence. `None` if the steps speak for themselves.
+    pub fn summary(&self, cluster: &Cluster) -> Option<String> {
+        let stopped = self.steps.iter().find_map(|step| match &step.action {
+            Action::Stop { nodes } if nodes.len() > 1 && nodes.len() == cluster.current().len() => {
+                Some("any node".to_owned())
+            }
+            Action::Stop { nodes } => Some(name_all(cluster, nodes)),
+            _ => None,
+        })?;
+        Some(match self.safety {
+            Safety::DoNotStart if self.loss.is_empty() => format!("Do not start {stopped}: no safe plan was found."),
+            Safety::DoNotStart => format!("Do not start {stopped}: a start loses data."),
+            Safety::Unknown => format!("Do not start {stopped} yet: what is safe depends on voters that are not here."),
+            Safety::Safe if self.loss.is_empty() => {
+                format!("Do not start {stopped} yet. With these steps, in this order, nothing is lost.")
+            }
+            Safety::Safe => {
+                format!("Do not start {stopped} yet. These steps, in this order, keep all of the metadata.")
+            }
+        })
+    }
+}

@@ -1,0 +1,185 @@
+//! What to do about a diagnosis: one ordered list of steps for the whole cluster, simulated before it is shown.
+//!
+//! Only this module orders a file change or the start of a voter. Its steps are those that people can do by hand: stop,
+//! start and wait; move and copy files; change owners and `meta.properties`; run Kafka's own tools. Where these cannot
+//! save what is on the disks, the plan is not to start.
+
+mod describe;
+mod planner;
+mod repair;
+mod simulation;
+
+pub use planner::plan;
+pub use simulation::Simulation;
+
+use crate::diagnosis::{DiagnoseOptions, Diagnosis, diagnose};
+use crate::evidence::{Cluster, NodeRef};
+use crate::ids::{NodeId, Offset, Uuid};
+use crate::image::Progress;
+use crate::predict::Loss;
+use crate::problem::{Command, Fix};
+use crate::text::{sentence, serialize_path, serialize_paths};
+use serde::Serialize;
+use std::path::PathBuf;
+
+/// The steps for one cluster, in the order in which to take them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Plan {
+    pub safety: Safety,
+    pub steps: Vec<Step>,
+    /// What the steps lose. If the plan is not to start, what even the best start would lose.
+    pub loss: Loss,
+}
+
+/// What the simulation of a plan showed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Safety {
+    /// Whoever is elected, nothing that is on these disks is lost, apart from the replicas in `loss`.
+    #[default]
+    Safe,
+    /// It depends on voters whose files are not here. They are unknown, not lost.
+    Unknown,
+    /// No start is safe. Steps that accept the loss carry a condition.
+    DoNotStart,
+}
+
+/// One thing to do.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Step {
+    pub action: Action,
+    /// Null if the step is always taken.
+    pub only_if: Option<Condition>,
+}
+
+/// What a step does. Nodes are indexes into the cluster's nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(tag = "kind", rename_all = "kebab-case", rename_all_fields = "camelCase")]
+pub enum Action {
+    /// Stop these nodes, and keep them from restarting.
+    Stop { nodes: Vec<NodeRef> },
+    /// Copy these directories to a safe place.
+    Backup {
+        #[serde(serialize_with = "serialize_paths")]
+        paths: Vec<PathBuf>,
+    },
+    /// Diagnose again, with the files of these voters too. Empty if the voters are unknown.
+    Inspect { voters: Vec<NodeId> },
+    /// Look for a better copy of the metadata than any that is here.
+    FindCopy,
+    /// Change a stopped node's files.
+    Edit { node: NodeRef, edit: FileEdit },
+    /// Start these nodes, and no others yet.
+    Start { nodes: Vec<NodeRef> },
+    /// Wait until a leader has committed this offset, as the command shows.
+    WaitForLeader { offset: Offset, command: Command },
+    /// Give a new machine the identity of a lost voter, and a copy of a node's log.
+    ReplaceVoter { voter: NodeId, directory_id: Option<Uuid>, source: NodeRef },
+    /// Follow the advice of a problem, which is an index into the causes of the diagnosis.
+    Fix {
+        #[serde(skip)]
+        cause: usize,
+        fix: Fix,
+    },
+}
+
+/// A change to a node's files that takes no more than `mv`, `cp`, `chown` or an editor.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(tag = "kind", rename_all = "kebab-case", rename_all_fields = "camelCase")]
+pub enum FileEdit {
+    /// Move files or directories out of the log directory, and keep them.
+    MoveAway {
+        #[serde(serialize_with = "serialize_paths")]
+        paths: Vec<PathBuf>,
+    },
+    Rename {
+        #[serde(serialize_with = "serialize_path")]
+        from: PathBuf,
+        #[serde(serialize_with = "serialize_path")]
+        to: PathBuf,
+    },
+    /// Put a copy of a metadata directory in the place of another, which is moved away if it exists.
+    CopyLog {
+        #[serde(serialize_with = "serialize_path")]
+        from: PathBuf,
+        #[serde(serialize_with = "serialize_path")]
+        to: PathBuf,
+    },
+    /// Write a `meta.properties` with these lines.
+    WriteIdentity {
+        #[serde(serialize_with = "serialize_path")]
+        path: PathBuf,
+        lines: Vec<String>,
+    },
+    /// Give a directory and all in it to this user.
+    ChangeOwner {
+        #[serde(serialize_with = "serialize_path")]
+        path: PathBuf,
+        uid: u32,
+    },
+}
+
+/// What only the operator can know.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum Condition {
+    /// The quorum has a leader.
+    HasLeader,
+    /// The quorum has a leader, which has committed this offset.
+    LeaderHas { offset: Offset },
+    /// These voters will never return with their disks.
+    VotersLost { voters: Vec<NodeId> },
+    /// The operator accepts the plan's loss.
+    LossAccepted,
+}
+
+impl Plan {
+    /// Whether it has nothing but the advice of single problems, which can then be read beside each.
+    pub fn has_only_fixes(&self) -> bool {
+        self.steps.iter().all(|step| matches!(step.action, Action::Fix { .. }))
+    }
+}
+
+/// The whole answer for one cluster. Every command that judges a cluster renders one of these.
+#[derive(Debug)]
+pub struct Assessment {
+    pub cluster: Cluster,
+    pub diagnosis: Diagnosis,
+    pub plan: Plan,
+}
+
+/// Diagnoses a cluster and plans its repair. Returns `None` if `progress` cancels.
+pub fn assess(cluster: Cluster, options: &DiagnoseOptions, progress: &dyn Progress) -> Option<Assessment> {
+    let diagnosis = diagnose(&cluster, options, progress)?;
+    let plan = plan(&cluster, &diagnosis);
+    Some(Assessment { cluster, diagnosis, plan })
+}
+
+impl Assessment {
+    /// The first line of an answer: the worst problem, or the situation.
+    pub fn headline(&self) -> String {
+        self.diagnosis.headline(&self.cluster)
+    }
+
+    /// The steps that follow the advice of one cause, given by its index.
+    pub fn fixes(&self, index: usize) -> impl Iterator<Item = (&Fix, Option<&Condition>)> {
+        self.plan.steps.iter().filter_map(move |step| match &step.action {
+            Action::Fix { cause, fix } if *cause == index => Some((fix, step.only_if.as_ref())),
+            _ => None,
+        })
+    }
+
+    /// What to do first, in a sentence. `None` if there is nothing to do.
+    pub fn next_step(&self) -> Option<String> {
+        let first = || {
+            self.plan.steps.iter().find(|step| !matches!(&step.action, Action::Fix { fix, .. } if fix.when.is_some()))
+        };
+        self.plan.summary(&self.cluster).or_else(|| Some(sentence(&first()?.describe(&self.cluster))))
+    }
+}

@@ -1,0 +1,579 @@
+//! Builds a plan in fixed phases: stop, back up, repair files and identities, start the voters that may lead, wait,
+//! start the rest, run admin commands.
+
+use super::repair::{fall_back_to_snapshot, repair};
+use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
+use crate::analysis::admin_endpoints;
+use crate::audit::means_no_leader;
+use crate::diagnosis::{Cause, Diagnosis, Scope, Situation, load_known};
+use crate::evidence::{Cluster, ForkKind, Node, NodeRef, Voters};
+use crate::ids::Offset;
+use crate::image::State;
+use crate::kafka::tools::AdminCommand;
+use crate::log::Log;
+use crate::predict::{Election, Loss, ReplicaFate};
+use crate::problem::{Code, Fix, Severity};
+use crate::text::clause;
+use std::sync::Arc;
+
+/// Finds the steps that resolve a diagnosis. A cluster whose files are sound simulates nothing.
+pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
+    let mut planner = Planner {
+        cluster,
+        diagnosis,
+        voters: cluster.voters(),
+        current: cluster.current(),
+        simulation: Simulation::new(cluster),
+        handled: Vec::new(),
+        plan: Plan::default(),
+    };
+    let is_troubled = diagnosis.problems().any(|cause| match cause.scope {
+        Scope::Quorum | Scope::Files => true,
+        Scope::Node => matches!(cause.problem.code, Code::MissingEnd | Code::NoIdentity | Code::BadSideFile),
+        Scope::State => false,
+    });
+    // Where disks are in the wrong machines, every id that the plan would go by is in doubt.
+    if is_troubled && !planner.current.is_empty() && !planner.has_swapped_disks() {
+        planner.repair();
+    } else {
+        planner.check_sound_start();
+    }
+    planner.replace_lost_voters();
+    planner.add_fixes();
+    planner.plan
+}
+
+struct Planner<'a> {
+    cluster: &'a Cluster,
+    diagnosis: &'a Diagnosis,
+    voters: Voters,
+    /// The nodes that a start would run.
+    current: Vec<NodeRef>,
+    simulation: Simulation,
+    /// The nodes whose metadata files the steps take care of.
+    handled: Vec<NodeRef>,
+    plan: Plan,
+}
+
+/// How the nodes come up after the edits.
+#[derive(Default)]
+struct Restart {
+    /// The nodes that have to be down before the first edit.
+    stopped: Vec<NodeRef>,
+    /// The voters to start first. Any leader that they elect has all that can be kept.
+    first: Vec<NodeRef>,
+    /// The nodes that drop their log once there is a leader, and fetch it again.
+    refilled: Vec<NodeRef>,
+}
+
+impl Planner<'_> {
+    fn push(&mut self, action: Action, only_if: impl Into<Option<Condition>>) {
+        let is_empty = match &action {
+            Action::Stop { nodes } | Action::Start { nodes } => nodes.is_empty(),
+            Action::Backup { paths } => paths.is_empty(),
+            _ => false,
+        };
+        self.plan.steps.extend((!is_empty).then(|| Step { action, only_if: only_if.into() }));
+    }
+
+    fn nodes_with(&self, code: Code) -> Vec<NodeRef> {
+        let causes = self.diagnosis.problems().filter(|cause| cause.problem.code == code);
+        causes.flat_map(|cause| cause.nodes.iter().copied()).collect()
+    }
+
+    /// The current nodes that have a voter's node id, whatever their disk.
+    fn controllers(&self) -> Vec<NodeRef> {
+        let has_voter_id =
+            |&node: &NodeRef| self.cluster.nodes[node].id().is_some_and(|id| self.voters.ids.contains(&id));
+        self.current.iter().copied().filter(has_voter_id).collect()
+    }
+
+    /// The current nodes, without controllers that were removed from the voters.
+    fn members(&self) -> Vec<NodeRef> {
+        let removed = self.diagnosis.causes.iter().filter(|cause| cause.problem.code == Code::REMOVED_CONTROLLER);
+        let removed: Vec<NodeRef> = removed.flat_map(|cause| cause.nodes.iter().copied()).collect();
+        let is_member = |node: &NodeRef| !removed.contains(node) && !self.cluster.nodes[*node].uses_zookeeper();
+        self.current.iter().copied().filter(is_member).collect()
+    }
+
+    fn has_swapped_disks(&self) -> bool {
+        self.current.iter().map(|&node| &self.cluster.nodes[node]).any(|node| {
+            let mut voters = self.voters.directories.iter();
+            voters.any(|(id, directory)| node.directory_id() == Some(*directory) && node.id() != Some(*id))
+        })
+    }
+
+    /// Whether voters that are not here may have records that no node here has.
+    fn has_unknown_voters(&self) -> bool {
+        self.voters.ids.is_empty() || !self.cluster.absent_voters().is_empty()
+    }
+
+    /// The metadata needs no repair, but a start may still cost partitions.
+    fn check_sound_start(&mut self) {
+        let best = self.cluster.best_node();
+        self.plan.loss = self.replica_loss(best.state(), Loss::default());
+        if !self.refuse_if_lossy(best.state()) && self.current.len() > 1 && self.diagnosis.worst().is_none() {
+            let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
+            if is_stopped && self.controllers().len() >= self.voters.majority() {
+                self.push(Action::Start { nodes: self.members() }, None);
+            }
+        }
+    }
+
+    fn repair(&mut self) {
+        for node in self.current.clone() {
+            self.simulation = repair(self.simulation.clone(), node, &self.diagnosis.causes);
+        }
+        for node in self.nodes_with(Code::TwoMetadataLogs) {
+            self.edit(
+                node,
+                FileEdit::MoveAway { paths: self.cluster.nodes[node].metadata_dir().into_iter().collect() },
+            );
+        }
+        for node in self.current.clone() {
+            self.correct_identity(node, false);
+        }
+        let repaired = self.simulation.cluster();
+        let election = Election::new(&repaired);
+        let broken = self.broken_nodes(&election);
+        let mut intact = election.voting();
+        intact.retain(|node| !broken.contains(node) && repaired.nodes[*node].has_records());
+        let can_others_elect = intact.len() + self.cluster.absent_voters().len() >= self.voters.majority();
+        let has_fork =
+            self.cluster.forks.iter().any(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::Reformatted))
+                && self.cluster.damaged_headers.is_empty();
+        if self.has_unknown_voters() && (can_others_elect || self.voters.ids.is_empty()) && !has_fork {
+            let is_complete = election.newest().is_some_and(|node| self.record_loss(&election, node).0.is_empty());
+            if intact.len() < self.voters.majority() || !is_complete {
+                return self.rely_on_absent_voters(&election, &broken);
+            }
+        }
+        if election.newest().is_none()
+            && let Some(next) = fall_back_to_snapshot(&self.simulation, repaired.best)
+        {
+            self.simulation = next;
+        }
+        let repaired = self.simulation.cluster();
+        let election = Election::new(&repaired);
+        match election.newest() {
+            Some(source) => {
+                let restart = self.prepare_restart(&election, source, has_fork);
+                self.simulate_restart(&restart);
+            }
+            None => self.give_up(&election),
+        }
+    }
+
+    fn edit(&mut self, node: NodeRef, edit: FileEdit) {
+        if let Some(next) = self.simulation.after(node, edit) {
+            self.simulation = next;
+        }
+    }
+
+    /// Gives a disk that holds nothing of value the identity that the cluster expects. With `needs_vote`, any disk of a
+    /// voter gets that voter's directory id.
+    fn correct_identity(&mut self, index: NodeRef, needs_vote: bool) {
+        let node = self.simulation.node(index);
+        let (Some(dir), Some(id), Some(cluster_id)) = (node.log_dirs.first(), node.id(), self.cluster.id()) else {
+            return;
+        };
+        let is_reformatted = self.nodes_with(Code::ReformattedVoter).contains(&index);
+        let is_blank = (!node.has_records() || is_reformatted) && node.log_dirs.len() == 1 && dir.folders.is_empty();
+        let voter = self.voters.directories.get(&id).copied();
+        let directory =
+            if needs_vote || node.identity().is_none() { voter.or(node.directory_id()) } else { node.directory_id() };
+        let is_right = node.cluster_id() == Some(cluster_id) && directory == node.directory_id();
+        let may_change =
+            is_blank && self.cluster.best_node().has_records() || needs_vote && node.cluster_id() == Some(cluster_id);
+        if is_right || !may_change || node.uses_zookeeper() {
+            return;
+        }
+        let mut lines = vec!["version=1".to_owned(), format!("cluster.id={cluster_id}"), format!("node.id={id}")];
+        lines.extend(directory.map(|directory| format!("directory.id={directory}")));
+        self.edit(index, FileEdit::WriteIdentity { path: dir.path.join("meta.properties"), lines });
+    }
+
+    /// The current nodes that must not start with the log that they have.
+    fn broken_nodes(&self, election: &Election<'_>) -> Vec<NodeRef> {
+        let (cluster, source) = (election.cluster, election.newest());
+        let standalone = self.nodes_with(Code::StandaloneVoter);
+        let has_diverged = |node: NodeRef| {
+            let side = cluster.history_of(node).nodes[0];
+            let is_tail =
+                cluster.forks.iter().any(|fork| fork.kind == ForkKind::UncommittedTail && fork.nodes[1] == side);
+            !cluster.agrees_with_best(node) && !is_tail
+        };
+        let is_broken = |&node: &NodeRef| {
+            !election.has_usable_log(node)
+                || has_diverged(node)
+                || standalone.contains(&node)
+                || source.is_some_and(|source| election.cannot_follow(node, source))
+        };
+        self.current.iter().copied().filter(is_broken).collect()
+    }
+
+    /// The plan if the voters that are not here can have a leader without the damaged nodes. That they have one is not
+    /// enough: it may lack records that only these nodes have.
+    fn rely_on_absent_voters(&mut self, election: &Election<'_>, broken: &[NodeRef]) {
+        let is_affected = |&node: &NodeRef| {
+            let (own, end) = (&self.cluster.nodes[node], election.startups[node].log_end.1);
+            let is_empty_voter =
+                self.voters.contains(own) && !own.has_records() && self.cluster.best_node().has_records();
+            let mut loss = Loss::default();
+            loss.add_records(&Cluster::new(vec![Arc::clone(own)]), election.cluster.nodes[node].state(), end);
+            let has_lost =
+                own.log.missing().is_some_and(|missing| missing.code == Code::MissingEnd) || !loss.is_empty();
+            broken.contains(&node) || is_empty_voter || has_lost || self.forgets_its_vote(node)
+        };
+        let affected: Vec<NodeRef> = self.current.iter().copied().filter(is_affected).collect();
+        let edited = self.edited_nodes();
+        let all: Vec<NodeRef> =
+            self.cluster.refs().filter(|node| affected.contains(node) || edited.contains(node)).collect();
+        if all.is_empty() {
+            return self.check_sound_start();
+        }
+        self.push(Action::Stop { nodes: self.only_current(&all) }, None);
+        self.back_up(&all);
+        let mut condition = None;
+        if !affected.is_empty() {
+            self.plan.safety = Safety::Unknown;
+            self.push(Action::Inspect { voters: self.cluster.absent_voters() }, None);
+            let known = self.cluster.nodes.iter().map(|node| last_known_offset(node));
+            condition =
+                Some(known.max().flatten().map_or(Condition::HasLeader, |offset| Condition::LeaderHas { offset }));
+        }
+        for (node, edit) in self.simulation.edits().to_vec().into_iter().filter(|(node, _)| !broken.contains(node)) {
+            self.push(Action::Edit { node, edit }, condition.clone());
+        }
+        self.refill(broken, condition.clone());
+        self.push(Action::Start { nodes: self.only_current(&all) }, condition);
+        self.handled = all;
+    }
+
+    /// Whether an edit removes a voter's quorum-state. It could then vote twice in one epoch.
+    fn forgets_its_vote(&self, node: NodeRef) -> bool {
+        let removes_it = |edit: &FileEdit| matches!(edit, FileEdit::MoveAway { paths } if paths.iter().any(|p| p.ends_with("quorum-state")));
+        let is_voter = self.voters.ids.len() != 1 && (self.voters.ids.is_empty() || self.controllers().contains(&node));
+        is_voter && self.simulation.edits().iter().any(|(own, edit)| *own == node && removes_it(edit))
+    }
+
+    fn edited_nodes(&self) -> Vec<NodeRef> {
+        self.cluster.refs().filter(|node| self.simulation.edits().iter().any(|(own, _)| own == node)).collect()
+    }
+
+    fn only_current(&self, nodes: &[NodeRef]) -> Vec<NodeRef> {
+        let is_wanted = |&node: &NodeRef| {
+            nodes.iter().any(|&other| self.cluster.nodes[other].id() == self.cluster.nodes[node].id())
+        };
+        self.current.iter().copied().filter(is_wanted).collect()
+    }
+
+    fn back_up(&mut self, nodes: &[NodeRef]) {
+        let dirs = nodes.iter().filter_map(|&node| self.cluster.nodes[node].log.folder());
+        self.push(Action::Backup { paths: dirs.map(Into::into).collect() }, None);
+    }
+
+    /// Adds the steps after which these nodes fetch the whole log from the leader.
+    fn refill(&mut self, nodes: &[NodeRef], condition: Option<Condition>) {
+        for &node in nodes {
+            let paths = self.cluster.nodes[node].metadata_dir().into_iter().collect();
+            self.push(Action::Edit { node, edit: FileEdit::MoveAway { paths } }, condition.clone());
+        }
+    }
+
+    /// Makes sure that a majority of the voters can elect a leader with the log of `source`.
+    fn prepare_restart(&mut self, election: &Election<'_>, source: NodeRef, has_fork: bool) -> Restart {
+        let mut refilled = self.broken_nodes(election);
+        let mut intact = election.voting();
+        intact.retain(|node| !refilled.contains(node) && election.cluster.nodes[*node].has_records());
+        let is_complete = |node: &NodeRef| election.lacks_from(*node, source).is_none();
+        let majority = self.voters.majority();
+        if intact.len() >= majority && intact.iter().any(is_complete) {
+            let mut first = intact;
+            if !election.possible_leaders(&first).iter().all(is_complete) {
+                // A bare majority cannot elect a leader without the vote of its newest log.
+                first.sort_by_key(|&node| std::cmp::Reverse(election.startups[node].log_end));
+                first.truncate(majority);
+                first.sort_unstable();
+            }
+            let edited = self.edited_nodes();
+            let must_stop_all =
+                self.diagnosis.has(Code::VoterListsDiffer) || edited.iter().any(|&node| self.forgets_its_vote(node));
+            let is_stopped = |node: &NodeRef| {
+                has_fork
+                    || refilled.contains(node)
+                    || edited.contains(node)
+                    || self.controllers().contains(node) && (must_stop_all || !first.contains(node))
+            };
+            let stopped: Vec<NodeRef> = self.cluster.refs().filter(is_stopped).collect();
+            return Restart { stopped: self.only_current(&stopped), first, refilled };
+        }
+        // Checked with Kafka 4.4.0: voters on new disks with a copy of a broker's log elect a leader, and lose nothing.
+        let first = self.controllers();
+        for &node in &first {
+            self.correct_identity(node, true);
+            let dirs = election.cluster.nodes[source].metadata_dir().zip(election.cluster.nodes[node].metadata_dir());
+            if let Some((from, to)) = dirs.filter(|_| refilled.contains(&node) || !is_complete(&node)) {
+                self.edit(node, FileEdit::CopyLog { from, to });
+            }
+        }
+        refilled.retain(|node| !first.contains(node));
+        Restart { stopped: self.current.clone(), first, refilled }
+    }
+
+    /// Checks the restart for the worst leader that could win, and adds its steps.
+    fn simulate_restart(&mut self, restart: &Restart) {
+        let edited = self.simulation.cluster();
+        let election = Election::new(&edited);
+        let mut running = election.voting();
+        running.retain(|node| restart.first.contains(node) && election.has_usable_log(*node));
+        let leaders = election.possible_leaders(&running);
+        // With too few voters here, the others have to join.
+        let leader = leaders.last().copied().or_else(|| election.newest().filter(|_| self.has_unknown_voters()));
+        let Some(leader) = leader else { return self.give_up(&election) };
+        let (mut loss, mut kept) = self.record_loss(&election, leader);
+        // A leader that lacks nothing that matters stands for the newest log.
+        if let Some(source) = election.newest().filter(|&source| election.lacks_from(leader, source).is_none()) {
+            (loss, kept) = self.record_loss(&election, source);
+            if self
+                .cluster
+                .refs()
+                .all(|node| election.has_usable_log(node) && self.diagnosis.startups[node].events.is_empty())
+                && self.diagnosis.problems().all(|cause| cause.problem.lost.is_none() && cause.scope != Scope::Quorum)
+            {
+                loss = Loss::default();
+            }
+        }
+        self.plan.loss = self.replica_loss(&kept, loss);
+        let mut rest = self.members();
+        rest.retain(|node| !restart.first.contains(node));
+        let is_refused = self.refuse_if_lossy(&kept);
+        let has_work = !self.simulation.edits().is_empty()
+            || !restart.stopped.is_empty()
+            || self.diagnosis.problems().any(|cause| cause.problem.lost.is_some());
+        if !is_refused && !has_work {
+            return;
+        }
+        if !is_refused {
+            self.push(Action::Stop { nodes: restart.stopped.clone() }, None);
+            let is_precious = |node: &NodeRef| {
+                restart.stopped.len() == self.current.len()
+                    || self.diagnosis.has(Code::RecordsAtRisk)
+                    || self.diagnosis.problems().any(|cause| cause.nodes.contains(node))
+            };
+            self.back_up(&self.cluster.refs().filter(is_precious).collect::<Vec<_>>());
+            if self.has_unknown_voters()
+                && (restart.stopped.len() == self.current.len() || self.diagnosis.has(Code::EmptyVoter))
+            {
+                self.plan.safety = Safety::Unknown;
+                self.push(Action::Inspect { voters: self.cluster.absent_voters() }, None);
+            }
+        }
+        let absent = Condition::VotersLost { voters: self.cluster.absent_voters() };
+        let condition = match self.plan.safety {
+            Safety::DoNotStart => Some(Condition::LossAccepted),
+            Safety::Unknown => Some(absent),
+            Safety::Safe => None,
+        };
+        for (node, edit) in
+            self.simulation.edits().to_vec().into_iter().filter(|(node, _)| !restart.refilled.contains(node))
+        {
+            self.push(Action::Edit { node, edit }, condition.clone());
+        }
+        let waits = !restart.refilled.is_empty() || rest.iter().any(|node| self.controllers().contains(node));
+        let first = if waits { restart.first.clone() } else { self.members() };
+        self.push(Action::Start { nodes: first }, condition.clone());
+        if waits {
+            let offset = election.startups[leader].log_end.1.plus(-1);
+            let command = AdminCommand::DescribeQuorum.command(&admin_endpoints(kept.image()));
+            self.push(Action::WaitForLeader { offset, command }, condition.clone());
+            self.refill(&restart.refilled, condition.clone());
+            self.push(Action::Start { nodes: rest }, condition);
+        }
+        self.handled = self.current.clone();
+    }
+
+    /// The plan if no node has a log to go on from.
+    fn give_up(&mut self, election: &Election<'_>) {
+        let best = election.cluster.best;
+        let (loss, kept) = self.record_loss(election, best);
+        self.plan.loss = self.replica_loss(&kept, loss);
+        let is_lost =
+            |node: NodeRef| !election.has_usable_log(node) || self.cluster.nodes[node].log.missing().is_some();
+        if !self.refuse_if_lossy(&kept) && self.current.iter().copied().any(is_lost) {
+            self.refuse(self.current.clone(), true);
+        } else if self.plan.safety == Safety::Safe {
+            let nodes = self.edited_nodes();
+            self.push(Action::Stop { nodes: nodes.clone() }, None);
+            for (node, edit) in self.simulation.edits().to_vec() {
+                self.push(Action::Edit { node, edit }, None);
+            }
+            self.push(Action::Start { nodes: nodes.clone() }, None);
+            self.handled = nodes;
+        }
+    }
+
+    /// What the metadata loses if `leader` is elected, and the state that it then has.
+    fn record_loss(&self, election: &Election<'_>, leader: NodeRef) -> (Loss, State) {
+        let (node, startup) = (&election.cluster.nodes[leader], &election.startups[leader]);
+        let end = startup.applied_end();
+        let as_kafka = (!startup.events.is_empty()).then(|| node.log.as_kafka().ok()).flatten();
+        let read = |log: Log| State::read(Arc::new(log.up_to(Some(end.plus(-1)))));
+        let kept = as_kafka.map_or_else(|| node.state().clone(), read);
+        let mut loss = Loss::default();
+        loss.add_records(self.cluster, &kept, end);
+        (loss, kept)
+    }
+
+    fn replica_loss(&self, kept: &State, mut loss: Loss) -> Loss {
+        let is_suspect = self.diagnosis.causes.iter().any(|cause| cause.scope == Scope::Node) || !loss.is_empty();
+        if is_suspect || !self.cluster.forks.is_empty() {
+            let is_behind = !loss.is_empty() || self.diagnosis.has(Code::MetadataBehindData);
+            loss.add_replicas(self.cluster, &load_known(kept, self.cluster), is_behind, &self.emptied_brokers());
+        }
+        loss
+    }
+
+    /// Brokers that lack the only complete replica of a partition.
+    fn emptied_brokers(&self) -> Vec<NodeRef> {
+        let is_emptied = |cause: &&Cause| {
+            cause.problem.severity == Severity::Error
+                && matches!(cause.problem.code, Code::MissingReplica | Code::AbsentDirectory)
+        };
+        let mut nodes: Vec<NodeRef> =
+            self.diagnosis.causes.iter().filter(is_emptied).flat_map(|cause| cause.nodes.clone()).collect();
+        nodes.retain(|&node| !self.diagnosis.disks[node].last_copies.is_empty());
+        nodes.sort_unstable();
+        nodes.dedup();
+        nodes
+    }
+
+    /// Turns the plan into "do not start" if its loss is one that nobody asked for.
+    fn refuse_if_lossy(&mut self, kept: &State) -> bool {
+        let brokers = self.diagnosis.judged.image().cluster().brokers();
+        // A broker that was down may have missed the deletion of a topic, in records that are gone by now.
+        let was_up =
+            |node: NodeRef| self.cluster.nodes[node].id().and_then(|id| brokers.get(&id.0)).is_none_or(|b| !b.fenced);
+        let is_certain = !self.has_unknown_voters() || kept.image().provenance().offset < Offset(0);
+        let strays = self.plan.loss.replicas.iter().filter(|replica| replica.fate == ReplicaFate::Strayed);
+        let has_strays = is_certain && strays.clone().any(|replica| was_up(replica.node));
+        let emptied = self.emptied_brokers();
+        if !self.plan.loss.offsets.is_empty()
+            || self.diagnosis.has(Code::MetadataBehindData)
+            || has_strays && !self.cluster.best_node().has_records()
+        {
+            self.refuse(self.current.clone(), !self.diagnosis.has(Code::SplitBrain));
+        } else if has_strays || !emptied.is_empty() {
+            let is_affected = |node: &NodeRef| {
+                emptied.contains(node) || has_strays && strays.clone().any(|replica| replica.node == *node)
+            };
+            self.refuse(self.current.iter().copied().filter(is_affected).collect(), false);
+        }
+        self.plan.safety == Safety::DoNotStart
+    }
+
+    fn refuse(&mut self, nodes: Vec<NodeRef>, needs_copy: bool) {
+        self.plan.safety = Safety::DoNotStart;
+        let has_data = |&node: &NodeRef| self.plan.loss.replicas.iter().any(|replica| replica.node == node);
+        let paths = self.cluster.refs().flat_map(|index| {
+            let node = &self.cluster.nodes[index];
+            let log_dirs = node.log_dirs.iter().filter(move |_| has_data(&index)).map(|dir| dir.path.to_path_buf());
+            log_dirs.chain(node.log.folder().filter(|_| !has_data(&index)).map(Into::into))
+        });
+        let paths = paths.collect();
+        self.handled = nodes.clone();
+        self.push(Action::Stop { nodes }, None);
+        self.push(Action::Backup { paths }, None);
+        if !self.cluster.absent_voters().is_empty() {
+            self.push(Action::Inspect { voters: self.cluster.absent_voters() }, None);
+        } else if needs_copy && self.cluster.best_node().log.folder().is_some() {
+            self.push(Action::FindCopy, None);
+        }
+    }
+
+    /// Adds the way to a majority if too few voters are here, and the others may be gone.
+    // Checked with Kafka 4.4.0: new disks with the ids of lost voters and a copy of the log elect a leader.
+    fn replace_lost_voters(&mut self) {
+        let absent = self.cluster.absent_voters();
+        if self.nodes_with(Code::TooFewVoters).is_empty() || absent.is_empty() || self.plan.safety == Safety::DoNotStart {
+            return;
+        }
+        if self.plan.has_only_fixes() {
+            self.plan.safety = Safety::Unknown;
+            self.push(Action::Inspect { voters: absent.clone() }, None);
+        }
+        let missing = self.voters.majority().saturating_sub(self.controllers().len());
+        for &voter in absent.iter().take(missing).filter(|_| self.cluster.best_node().has_records()) {
+            let directory_id = self.voters.directories.get(&voter).copied();
+            let action = Action::ReplaceVoter { voter, directory_id, source: self.cluster.best };
+            self.push(action, Condition::VotersLost { voters: absent.clone() });
+        }
+    }
+
+    /// Adds the advice of the problems that the steps so far leave open. What a start depends on goes before it.
+    fn add_fixes(&mut self) {
+        let is_leaderless = self.diagnosis.problems().any(|cause| {
+            means_no_leader(cause.problem.code)
+                || cause.scope == Scope::Quorum && cause.problem.severity == Severity::Error
+        });
+        let starts = |step: &Step| step.only_if.is_some() || matches!(step.action, Action::Start { .. });
+        let mut first_start = self.plan.steps.iter().position(starts).unwrap_or(self.plan.steps.len());
+        for (index, cause) in self.diagnosis.causes.iter().enumerate().filter(|(_, cause)| cause.needs_action()) {
+            for fix in self.open_fixes(cause) {
+                let needs_leader = fix.command.as_ref().is_some_and(|command| command.needs_leader);
+                let is_for_later = cause.scope == Scope::State || needs_leader;
+                if self.plan.safety == Safety::DoNotStart && (is_for_later || !fix.starts_brokers.is_empty()) {
+                    continue;
+                }
+                let is_same = |step: &Step| matches!(&step.action, Action::Fix { fix: other, .. } if *other == fix);
+                if !self.plan.has_only_fixes() && self.plan.steps.iter().any(is_same) {
+                    continue;
+                }
+                let only_if = (needs_leader && is_leaderless && fix.when.is_none()).then_some(Condition::HasLeader);
+                // The fixes of one problem keep their order.
+                let is_late = is_for_later
+                    || self.plan.steps[first_start..]
+                        .iter()
+                        .any(|step| matches!(step.action, Action::Fix { cause, .. } if cause == index));
+                let position = if is_late { self.plan.steps.len() } else { first_start };
+                self.plan.steps.insert(position, Step { action: Action::Fix { cause: index, fix }, only_if });
+                first_start += usize::from(!is_late);
+            }
+        }
+    }
+
+    fn open_fixes(&self, cause: &Cause) -> Vec<Fix> {
+        let has_new_identity = |node: &NodeRef| {
+            let mut steps = self.plan.steps.iter();
+            steps.any(|step| matches!(&step.action, Action::Edit { node: own, edit: FileEdit::WriteIdentity { .. } } if own == node))
+        };
+        let code = cause.problem.code;
+        let is_of_identity =
+            matches!(code, Code::ClusterIdMismatch | Code::NoIdentity | Code::REPLACED_VOTER_DIRECTORY);
+        if is_of_identity && cause.nodes.iter().all(has_new_identity) {
+            return Vec::new();
+        }
+        // The general advice for a code says less than steps that were made for these nodes.
+        let has_steps = !self.plan.has_only_fixes();
+        let is_handled = match cause.scope {
+            Scope::Quorum => has_steps,
+            Scope::Files => {
+                let is_handled = |node: &NodeRef| self.handled.contains(node) || !self.current.contains(node);
+                has_steps && cause.nodes.iter().all(is_handled) && !code.depends_on_release()
+            }
+            Scope::Node | Scope::State => false,
+        };
+        match code.help().filter(|_| cause.problem.fixes.is_empty() && !is_handled) {
+            Some(help) => vec![Fix::new(clause(help.advice))],
+            None => cause.problem.fixes.clone(),
+        }
+    }
+}
+
+/// The last offset that a node has, or is known to have had.
+fn last_known_offset(node: &Node) -> Option<Offset> {
+    let lost =
+        node.problems().kept().iter().filter(|problem| problem.code == Code::MissingEnd || problem.effect.is_some());
+    let lost = lost.filter_map(|problem| Some(problem.lost.as_ref()?.offsets?.1));
+    lost.chain([node.log_end().1.plus(-1)]).max().filter(|offset| *offset >= Offset(0))
+}

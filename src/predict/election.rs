@@ -1,0 +1,97 @@
+//! Who can win an election among the nodes that are here, and which records the winner would lack.
+// Kafka: KafkaRaftClient.handleVoteRequest grants a vote to any candidate whose log is at least as new as its own. It
+// compares the log that a node has now, whatever it once acknowledged (KAFKA-14205).
+
+use super::Startup;
+use crate::activity::Shutdown;
+use crate::evidence::{Cluster, NodeRef, Voters, changes, first_difference};
+use crate::ids::Offset;
+use crate::image::DecodedRecord;
+use crate::log::{FileKind, LogFile, Record};
+use std::cmp::Reverse;
+
+/// The nodes of a cluster as they enter an election.
+#[derive(Clone, Debug)]
+pub struct Election<'a> {
+    pub cluster: &'a Cluster,
+    pub voters: Voters,
+    /// How each node starts, by [`NodeRef`].
+    pub startups: Vec<Startup>,
+}
+
+impl<'a> Election<'a> {
+    /// Predicts the start of every node.
+    pub fn new(cluster: &'a Cluster) -> Self {
+        let startups = cluster.nodes.iter().map(|node| Startup::predict(node)).collect();
+        Self { cluster, voters: cluster.voters(), startups }
+    }
+
+    /// The nodes here that have a vote, whether or not they can start.
+    pub fn voting(&self) -> Vec<NodeRef> {
+        let mut nodes = self.cluster.current();
+        nodes.retain(|&node| self.voters.contains(&self.cluster.nodes[node]));
+        nodes
+    }
+
+    /// Whether a node gets past opening its log, with a state that lacks nothing up to the log's end.
+    pub fn has_usable_log(&self, node: NodeRef) -> bool {
+        !self.startups[node].log_fails() && !self.cluster.damaged_headers.contains_key(&node)
+    }
+
+    /// The node whose log is the newest after a start, among the usable ones of the history to keep.
+    pub fn newest(&self) -> Option<NodeRef> {
+        let cluster = self.cluster;
+        let is_usable = |&node: &NodeRef| {
+            let own = &cluster.nodes[node];
+            own.has_records()
+                && own.log.folder().is_some()
+                && cluster.agrees_with_best(node)
+                && self.has_usable_log(node)
+        };
+        let rank = |&node: &NodeRef| {
+            (self.startups[node].log_end, self.startups[node].events.is_empty(), node == cluster.best)
+        };
+        cluster.refs().rev().filter(is_usable).max_by_key(rank)
+    }
+
+    /// The nodes that can become leader if exactly these voters run, the newest log first. Empty if they are too few.
+    pub fn possible_leaders(&self, running: &[NodeRef]) -> Vec<NodeRef> {
+        let log_end = |node: NodeRef| self.startups[node].log_end;
+        let mut nodes = running.to_vec();
+        nodes.sort_by_key(|&node| Reverse(log_end(node)));
+        // The majority with the oldest logs elects the newest of these.
+        let worst = nodes.len().checked_sub(self.voters.majority()).map(|index| log_end(nodes[index]));
+        nodes.retain(|&node| worst.is_some_and(|worst| log_end(node) >= worst));
+        nodes
+    }
+
+    /// The offset from which `node` lacks changes that `source` has, after both have started. `None` if all that it
+    /// lacks is idle records, elections, or the last records of an orderly shutdown.
+    pub fn lacks_from(&self, node: NodeRef, source: NodeRef) -> Option<Offset> {
+        let (own, log) = (&self.cluster.nodes[node], &self.cluster.nodes[source].log);
+        let fork = (!self.cluster.history_of(source).nodes.contains(&node)).then(|| first_difference(log, &own.log));
+        let (from, end) = (self.startups[node].log_end.1, self.startups[source].log_end.1);
+        let from = fork.flatten().map_or(from, |fork| fork.min(from));
+        if from >= end {
+            return None;
+        }
+        let has_records_from = match log.segments().first().map(LogFile::kind) {
+            Some(FileKind::Segment { base }) => base <= from,
+            _ => false,
+        };
+        let is_shutdown = !self.cluster.is_damaged(node) && Shutdown::of(log).is_some_and(|stop| stop.begin <= from);
+        let matters = |record: Record<'_>| {
+            !(is_shutdown && DecodedRecord::of(log, &record).record().is_some_and(|record| Shutdown::writes(record)))
+        };
+        let lacks_changes = || changes(log, from).take_while(|record| record.offset() < end).any(matters);
+        (!own.has_records() || !has_records_from || lacks_changes()).then_some(from)
+    }
+
+    /// Whether a node stops when it fetches from `leader`, because its log ends inside one of the leader's batches.
+    // Kafka: UnifiedLog.appendAsFollower refuses a batch that begins before the log's end: "Unexpected offset in append".
+    pub fn cannot_follow(&self, node: NodeRef, leader: NodeRef) -> bool {
+        let end = self.startups[node].log_end.1;
+        let batch = self.cluster.nodes[leader].log.batch_with(end).filter(|_| self.cluster.agrees_with_best(node));
+        batch.is_some_and(|batch| batch.header().base_offset < end)
+    }
+}

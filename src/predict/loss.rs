@@ -1,0 +1,180 @@
+//! What a cluster loses if it goes on from a given log: records, objects, and replicas on the brokers' disks.
+
+use crate::evidence::{Cluster, ForkKind, Node, NodeRef, changes, first_difference};
+use crate::ids::Offset;
+use crate::image::{DecodedRecord, State};
+use crate::log::Log;
+use crate::log_dirs::{AtStart, Class, Known, Suffix, TopicId, survey};
+use crate::model::{Id, TopicNames};
+use crate::problem::{Code, Severity};
+use serde::Serialize;
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+/// How many lost objects are named.
+const MAX_OBJECTS: usize = 1000;
+
+/// What is on the disks now, and would be gone or out of use after a start.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Loss {
+    /// Ranges of the metadata log, each as first and last offset. Idle records alone are no loss.
+    pub offsets: Vec<(Offset, Offset)>,
+    /// The topics, configs, ACLs, users and quotas that the readable ones of those records set, as `topic:orders`.
+    pub objects: Vec<String>,
+    /// Partition directories.
+    pub replicas: Vec<ReplicaLoss>,
+}
+
+/// A partition directory whose messages a start takes out of use.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct ReplicaLoss {
+    /// The index of the node that has it.
+    pub node: NodeRef,
+    pub topic: String,
+    pub partition: i32,
+    #[serde(serialize_with = "crate::text::serialize_path")]
+    pub path: PathBuf,
+    pub fate: ReplicaFate,
+}
+
+/// What a broker does to a partition directory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum ReplicaFate {
+    /// It renames it to `-stray`, because the metadata has no such replica. Releases before 3.7 may delete it.
+    Strayed,
+    /// It truncates it to follow a leader whose disk is empty.
+    Truncated,
+    /// It finishes deleting it: the topic was deleted, but its `-delete` directory is still there.
+    Deleted,
+}
+
+impl Loss {
+    pub fn is_empty(&self) -> bool {
+        self.offsets.is_empty() && self.replicas.is_empty()
+    }
+
+    /// Compares the metadata of all nodes with `kept`, the state that the cluster would go on from, which ends before
+    /// offset `end`.
+    pub fn add_records(&mut self, cluster: &Cluster, kept: &State, end: Offset) {
+        let mut objects = BTreeSet::new();
+        for (index, node) in cluster.nodes.iter().enumerate() {
+            let is_dropped = cluster.forks.iter().any(|fork| {
+                let side = cluster.history_of(index).nodes[0];
+                fork.kind == ForkKind::UncommittedTail && fork.nodes[1] == side
+                    || matches!(fork.kind, ForkKind::Reset | ForkKind::Reformatted) && fork.rejected == Some(side)
+            });
+            if is_dropped && !cluster.agrees_with_best(index) {
+                continue;
+            }
+            let fork = (!cluster.agrees_with_best(index)).then(|| first_difference(kept.image().log(), &node.log));
+            let from = match (cluster.damaged_headers.contains_key(&index), fork.flatten()) {
+                (false, Some(fork)) => fork.min(end),
+                _ => end,
+            };
+            // The offsets in a damaged header mean nothing.
+            let own_end =
+                if cluster.damaged_headers.contains_key(&index) { node.contiguous_end() } else { node.log_end().1 };
+            let unread = unread_ranges(node).filter(|(_, last)| *last >= from);
+            let unread: Vec<_> = unread.map(|(first, last)| (first.max(from), last)).collect();
+            let has_changes = changes(&node.log, from).any(|record| record.offset() < own_end);
+            if from < own_end && (has_changes || !unread.is_empty() || node.snapshot_end() > Some(from)) {
+                self.offsets.push((from, own_end.plus(-1)));
+                objects.extend(lost_objects(node, from));
+                let topics = node.state().image().topics().iter();
+                let gone = topics.filter(|topic| {
+                    let origin = node.log.origin(topic.record());
+                    kept.image().topics().by_id(topic.id()).is_none() && origin.is_some_and(|at| at.offset >= from)
+                });
+                objects.extend(gone.take(MAX_OBJECTS).map(|topic| format!("topic:{}", topic.name())));
+            }
+            self.offsets.extend(unread);
+        }
+        self.offsets.sort_unstable();
+        self.offsets.dedup_by(|next, last| {
+            let touches = next.0 <= last.1.plus(1);
+            if touches {
+                last.1 = last.1.max(next.1);
+            }
+            touches
+        });
+        self.objects = objects.into_iter().collect();
+        self.objects.sort_by_key(|object| !object.starts_with("topic:"));
+    }
+
+    /// Compares the partition directories of the current nodes with `kept`. `is_behind` says that this metadata is known
+    /// to be older than the directories, so that it proves nothing about where replicas belong.
+    pub fn add_replicas(&mut self, cluster: &Cluster, kept: &Known, is_behind: bool, emptied: &[NodeRef]) {
+        let current = cluster.current();
+        let survey = |&index: &NodeRef| {
+            let node = &cluster.nodes[index];
+            (index, survey(&node.log_dirs, Some(kept), node.id().map(|id| id.0), node.cluster_id()))
+        };
+        let is_in_kraft =
+            |index: &&NodeRef| !cluster.nodes[**index].uses_zookeeper() || !cluster.best_node().has_records();
+        let surveys: Vec<_> = current.iter().filter(is_in_kraft).map(survey).collect();
+        let empty_leaders = surveys.iter().filter(|(node, _)| emptied.contains(node));
+        let last_copies: BTreeSet<_> = empty_leaders.flat_map(|(_, disks)| &disks.last_copies).collect();
+        for (node, disks) in &surveys {
+            let dirs = cluster.nodes[*node].log_dirs.iter().zip(&disks.judgements);
+            for (dir, judgements) in dirs {
+                for (found, judgement) in dir.folders.iter().zip(judgements) {
+                    let id = match found.topic_id {
+                        TopicId::Of(id) => Some(id),
+                        _ => None,
+                    };
+                    let is_live = id.is_some_and(|id| kept.state.image().topics().by_id(id).is_some());
+                    let fate = if found.suffix == Some(Suffix::Delete) && !is_live {
+                        ReplicaFate::Deleted
+                    } else if judgement.at_start == AtStart::PutsAside {
+                        let is_deleted = id.is_some_and(|id| kept.removed(id).is_some());
+                        let has_moved = matches!(judgement.class, Class::NotAReplica | Class::Future) && !is_behind;
+                        if is_deleted || has_moved {
+                            continue;
+                        }
+                        ReplicaFate::Strayed
+                    } else if found.suffix.is_none()
+                        && id.is_some_and(|id| last_copies.contains(&(id, found.partition)))
+                    {
+                        ReplicaFate::Truncated
+                    } else {
+                        continue;
+                    };
+                    let (topic, path) = (found.topic().to_owned(), dir.path.join(&*found.name));
+                    self.replicas.push(ReplicaLoss { node: *node, topic, partition: found.partition, path, fate });
+                }
+            }
+        }
+    }
+}
+
+/// The ranges of offsets that a node once had, and that cannot be read there any more.
+fn unread_ranges(node: &Node) -> impl Iterator<Item = (Offset, Offset)> {
+    let is_segment = |file: &std::path::Path| node.log.segments().iter().any(|segment| **segment.path() == *file);
+    let problems = node.problems().kept().iter().filter(move |problem| {
+        let is_in_log = problem.code == Code::MissingEnd || problem.place.file.as_deref().is_some_and(is_segment);
+        problem.severity == Severity::Error && problem.code.is_damage() && is_in_log
+    });
+    problems.filter_map(|problem| problem.lost.as_ref()?.offsets)
+}
+
+/// What administrators set in a node's records from offset `from` on, as `topic:orders`, sorted.
+pub fn lost_objects(node: &Node, from: Offset) -> BTreeSet<String> {
+    let log: &Log = &node.log;
+    let names = TopicNames::of(node.state().image());
+    let mut objects = BTreeSet::new();
+    for record in changes(log, from) {
+        let decoded = DecodedRecord::of(log, &record);
+        let Some(about) = decoded.record().map(|record| names.of_record(record)) else { continue };
+        if matches!(about.id, Some(Id::Topic(_) | Id::Config(..) | Id::Acl(_) | Id::Scram(..) | Id::Quota(..))) {
+            objects.insert(about.query());
+        }
+        if objects.len() >= MAX_OBJECTS {
+            break;
+        }
+    }
+    objects
+}

@@ -1,0 +1,13 @@
+//! What Kafka would do with the evidence: whether a node starts, who can be elected, and what that loses.
+//!
+//! The predictions are tested against real nodes (`tests/cases/starts.jsonl`). They contain no advice.
+
+mod election;
+mod loss;
+mod read_loop;
+mod reapplied_records;
+mod startup;
+
+pub use election::Election;
+pub use loss::{Loss, ReplicaFate, ReplicaLoss, lost_objects};
+pub use startup::{Startup, StartupEvent, startup_events};

@@ -1,0 +1,109 @@
+//! Runs the whole pipeline on paths, and picks out of its answer what tests compare.
+
+use crate::started::copy_folder;
+use crate::support::project;
+use kraftlens::diagnosis::DiagnoseOptions;
+use kraftlens::evidence::{Cluster, Evidence, NodeRef, collect};
+use kraftlens::log::{Log, Options, ServerProperties};
+use kraftlens::plan::{Action, Assessment, FileEdit, assess};
+use kraftlens::problem::{Problem, Severity};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// A path below `tests/cases`.
+pub(crate) fn case(name: &str) -> PathBuf {
+    project().join("tests/cases").join(name)
+}
+
+/// All nodes in these paths, each of which must be readable.
+pub(crate) fn evidence(paths: &[PathBuf], configs: &[ServerProperties]) -> Evidence {
+    let evidence = collect(paths, configs, &Options::default());
+    assert!(evidence.unreadable.is_empty(), "{paths:?}: {:?}", evidence.unreadable);
+    evidence
+}
+
+/// The answer for each cluster.
+pub(crate) fn assess_all(evidence: Evidence, options: &DiagnoseOptions) -> Vec<Assessment> {
+    evidence.clusters.into_iter().map(|cluster| assess(cluster, options, &()).unwrap()).collect()
+}
+
+/// The answer for the only cluster.
+#[track_caller]
+pub(crate) fn assess_only(evidence: Evidence, options: &DiagnoseOptions) -> Assessment {
+    let paths = |cluster: &Cluster| cluster.nodes.iter().map(|node| node.path().to_owned()).collect::<Vec<_>>();
+    assert_eq!(evidence.clusters.len(), 1, "{:?}", evidence.clusters.iter().map(paths).collect::<Vec<_>>());
+    assess_all(evidence, options).remove(0)
+}
+
+#[track_caller]
+pub(crate) fn assess_paths(paths: &[PathBuf]) -> Assessment {
+    assess_only(evidence(paths, &[]), &DiagnoseOptions::default())
+}
+
+#[track_caller]
+pub(crate) fn assess_path(path: &Path) -> Assessment {
+    assess_paths(&[path.to_owned()])
+}
+
+/// The answer for a log by itself, without the disks around it.
+pub(crate) fn assess_log(log: Arc<Log>) -> Assessment {
+    assess_only(Evidence::from_log(log, None), &DiagnoseOptions::default())
+}
+
+/// The answer for a changed copy of a directory. The copy is gone afterwards.
+#[track_caller]
+pub(crate) fn assess_changed(from: &Path, change: impl FnOnce(&Path)) -> Assessment {
+    let temp = tempfile::tempdir().unwrap();
+    let copy = temp.path().join("copy");
+    copy_folder(from, &copy);
+    change(&copy);
+    assess_path(&copy)
+}
+
+/// The errors and warnings that nothing else explains, in the order of the answer.
+pub(crate) fn alarms(answer: &Assessment) -> Vec<(Severity, &'static str)> {
+    answer.diagnosis.problems().map(|cause| (cause.problem.severity, cause.problem.code.as_str())).collect()
+}
+
+/// The codes of [`alarms`].
+pub(crate) fn codes(answer: &Assessment) -> Vec<&'static str> {
+    alarms(answer).into_iter().map(|(_, code)| code).collect()
+}
+
+/// The first problem with this code, be it a cause or a symptom.
+pub(crate) fn find<'a>(answer: &'a Assessment, code: &str) -> Option<&'a Problem> {
+    answer.diagnosis.causes.iter().flat_map(|cause| cause.problems()).find(|problem| problem.code.as_str() == code)
+}
+
+/// The node ids of some nodes, with -1 for a copy that has none.
+pub(crate) fn ids(cluster: &Cluster, nodes: &[NodeRef]) -> Vec<i32> {
+    nodes.iter().map(|&node| cluster.nodes[node].id().map_or(-1, |id| id.0)).collect()
+}
+
+/// The node ids of each step that starts nodes, whatever its condition.
+pub(crate) fn starts(answer: &Assessment) -> Vec<Vec<i32>> {
+    let started = answer.plan.steps.iter().filter_map(|step| match &step.action {
+        Action::Start { nodes } => Some(ids(&answer.cluster, nodes)),
+        _ => None,
+    });
+    started.collect()
+}
+
+/// The changes to files, each with its node's id.
+pub(crate) fn edits(answer: &Assessment) -> Vec<(i32, &FileEdit)> {
+    let edits = answer.plan.steps.iter().filter_map(|step| match &step.action {
+        Action::Edit { node, edit } => Some((ids(&answer.cluster, &[*node])[0], edit)),
+        _ => None,
+    });
+    edits.collect()
+}
+
+/// The problems and the plan, for the message of a failed assertion.
+pub(crate) fn describe(answer: &Assessment) -> String {
+    let causes = answer.diagnosis.causes.iter().map(|cause| {
+        let symptoms: Vec<_> = cause.symptoms.iter().map(|problem| problem.code.as_str()).collect();
+        format!("\n  {} {}: {} {symptoms:?}", cause.problem.severity, cause.problem.code, cause.problem.summary)
+    });
+    let steps = answer.plan.steps.iter().map(|step| format!("\n  - {}", step.describe(&answer.cluster)));
+    causes.chain([format!("\n  {:?} {:?}", answer.plan.safety, answer.plan.loss.offsets)]).chain(steps).collect()
+}
