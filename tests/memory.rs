@@ -124,3 +124,23 @@ fn commands_of_the_shell_free_what_they_read() {
         assert!(kept < 50_000, "{words:?} keeps {kept} bytes");
     }
 }
+
+/// Changes are streamed or grouped, so their number does not matter.
+#[test]
+fn a_diff_in_which_every_partition_differs_keeps_few_changes() {
+    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    let (topics, partitions) = (3_000, 20);
+    let [before, after] = [0, topics * partitions].map(|shrunk| {
+        let folder = tempfile::tempdir().unwrap();
+        let path = large::checkpoint_with(folder.path(), topics, partitions, shrunk);
+        State::read(Arc::new(Log::open(&path, &Options::default()).unwrap()))
+    });
+    let selection = kraftlens::diff::Selection::default();
+    let held = HEAP.current_usage();
+    HEAP.reset_peak_usage();
+    let (_, totals) = kraftlens::diff::Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
+    assert_eq!(totals.changes, u64::from(topics * partitions));
+    // 1 GB for 2 million partitions is 500 bytes each, and the two states take 130 of them.
+    let each = (HEAP.peak_usage() - held) / (topics * partitions) as usize;
+    assert!(each < 200, "{each} bytes a partition");
+}

@@ -114,7 +114,11 @@ impl Describer<'_> {
         for risk in risks.iter().filter(|risk| risk.code.danger() == Danger::High) {
             // The topic's row has removed partitions.
             if risk.code != RiskCode::PartitionRemoved && all.iter().all(|(code, _)| *code != Some(risk.code)) {
-                let message = if risk.code == RiskCode::PartitionOffline { "offline" } else { &risk.reason };
+                let message = match risk.code {
+                    RiskCode::PartitionOffline => "offline",
+                    RiskCode::UnderMinIsr => "too few in-sync replicas",
+                    code => code.reason(),
+                };
                 all.push((Some(risk.code), message.to_owned()));
             }
         }

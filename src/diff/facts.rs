@@ -1,8 +1,9 @@
 //! A state as sorted lines, one fact each, for version control.
 
+use super::pairs::is_unset_kraft_version;
 use super::{Action, Difference, Selection};
-use crate::image::{Image, KRAFT_VERSION};
-use crate::model::{FieldChange, Form, Id, Kind, Line, Object, Part, Put as _, Value, compare, find_in, ids_in};
+use crate::image::Image;
+use crate::model::{FieldChange, Form, Id, Kind, Line, Object, Put as _, Value, compare, find_in, ids_in};
 use crate::text::escape;
 use rayon::prelude::*;
 
@@ -58,11 +59,7 @@ fn label(image: &Image, id: &Id) -> String {
 }
 
 fn lines(image: &Image, label: &str, id: &Id, selection: &Selection, reveal: bool) -> Option<Vec<String>> {
-    let part = find_in(image, id)?;
-    // A static quorum may or may not have a record that says so.
-    if matches!((id, part), (Id::Feature(name), Part::Level(None | Some(0), _)) if **name == *KRAFT_VERSION) {
-        return None;
-    }
+    let part = find_in(image, id).filter(|part| !is_unset_kraft_version(id, Some(*part)))?;
     let object = Object::new(image.log(), id.clone(), part);
     let fields = || compare(id.kind(), None, Some(&object));
     let added = Difference {

@@ -8,7 +8,6 @@ mod comparison;
 mod damage;
 mod describe;
 mod facts;
-mod merge;
 mod other_cluster;
 mod pairs;
 pub mod restore;

@@ -1,10 +1,10 @@
 //! Pairs up the corresponding objects of two states.
 
-use super::merge::merge;
 use crate::ids::Uuid;
 use crate::image::{Image, KRAFT_VERSION, Topic};
 use crate::model::{Id, Kind, Object, Part, compare, find_in, ids_in};
 use crate::record::MetadataRecord;
+use itertools::merge_join_by;
 use rayon::prelude::*;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -43,6 +43,11 @@ impl<'a> Pair<'a> {
     }
 }
 
+/// A static quorum may or may not have a record that sets kraft.version to 0, and that is no difference.
+pub(super) fn is_unset_kraft_version(id: &Id, part: Option<Part<'_>>) -> bool {
+    matches!((id, part), (Id::Feature(name), Some(Part::Level(None | Some(0), _))) if **name == *KRAFT_VERSION)
+}
+
 impl<'a> States<'a> {
     /// The pairs of these kinds that may differ, ordered by kind and id. Partitions follow their topic.
     pub(super) fn pairs(self, kinds: Vec<Kind>) -> impl Iterator<Item = Pair<'a>> {
@@ -74,11 +79,11 @@ impl<'a> States<'a> {
             parts.sort_by(|(a, _), (b, _)| a.cmp(b));
             parts.into_iter()
         };
-        let pairs = merge(parts(self.before), parts(self.after));
-        // A kraft.version that no record sets is 0.
-        let is_zero = |id: &Id, part| matches!((id, part), (Id::Feature(name), Some(Part::Level(None | Some(0), _))) if **name == *KRAFT_VERSION);
-        let pairs = pairs.filter(move |(id, before, after)| !(is_zero(id, *before) && is_zero(id, *after)));
-        pairs.map(|(id, before, after)| Pair { id, former: None, before, after })
+        let pairs = merge_join_by(parts(self.before), parts(self.after), |(a, _), (b, _)| a.cmp(b));
+        let pairs = pairs.map(|sides| sides.left_and_right()).filter_map(|(old, new)| Pair::of(old, new));
+        pairs.filter(|pair| {
+            !(is_unset_kraft_version(&pair.id, pair.before) && is_unset_kraft_version(&pair.id, pair.after))
+        })
     }
 
     /// Pairs ACLs by id, then pairs removed and added ACLs that have the same rule.
@@ -132,16 +137,17 @@ impl<'a> States<'a> {
             let topic = topic.filter(|_| partitions).into_iter();
             topic.flat_map(|topic| {
                 let id = topic.id();
-                topic.partitions().iter().map(move |partition| {
-                    let number = partition.id();
-                    (number, (Id::Partition(id, number), Part::Partition(Some(topic), partition)))
-                })
+                let partitions = topic.partitions().iter();
+                partitions
+                    .map(move |partition| (Id::Partition(id, partition.id()), Part::Partition(Some(topic), partition)))
             })
         };
+        let number = |id: &Id| if let Id::Partition(_, number) = id { *number } else { -1 };
         let own = all.into_iter().flat_map(move |pair| {
-            let partitions = merge(numbered(pair.0), numbered(pair.1));
-            let topic = Pair::of_topics(pair).filter(|_| topics);
-            topic.into_iter().chain(partitions.filter_map(|(_, old, new)| Pair::of(old, new)))
+            let partitions =
+                merge_join_by(numbered(pair.0), numbered(pair.1), move |(a, _), (b, _)| number(a).cmp(&number(b)));
+            let partitions = partitions.map(|sides| sides.left_and_right()).filter_map(|(old, new)| Pair::of(old, new));
+            Pair::of_topics(pair).filter(|_| topics).into_iter().chain(partitions)
         });
         contested.into_iter().chain(own)
     }

@@ -69,10 +69,9 @@ impl<'a> Table<'a> {
         let is_verbose = self.args.verbose > 0;
         let risks = change.risks.iter().filter(|risk| is_verbose || (self.args.risk && Some(risk.code) == row.risk));
         for risk in risks {
-            // The reason has the values of one object, which the others in a group may not share.
-            let reason =
-                if row.count == 1 && risk.reason != row.message { format!(": {}", risk.reason) } else { String::new() };
-            for line in wrapped(&escape_sentence(&format!("{}{reason}", risk.code.name())), room) {
+            // The reason has facts of one object, which the others in a group may not share.
+            let reason = if row.count == 1 { &risk.reason } else { risk.code.reason() };
+            for line in wrapped(&escape_sentence(&format!("{}: {reason}", risk.code.name())), room) {
                 writeln!(console.out, "{:indent$}{}", "", paint.text(Tone::Quiet, line))?;
             }
         }

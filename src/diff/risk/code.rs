@@ -16,12 +16,12 @@ named! {
 }
 
 macro_rules! codes {
-    ($($(#[$doc:meta])* $variant:ident = $name:literal $danger:ident;)*) => {
+    ($($variant:ident = $name:literal $danger:ident, $reason:literal;)*) => {
         /// A kind of risk. Ordered by severity, and worst first within a severity.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[non_exhaustive]
         pub enum RiskCode {
-            $($(#[$doc])* $variant,)*
+            $(#[doc = $reason] $variant,)*
         }
 
         impl RiskCode {
@@ -35,6 +35,13 @@ macro_rules! codes {
                 }
             }
 
+            /// Why such a change matters, without a full stop.
+            pub fn reason(self) -> &'static str {
+                match self {
+                    $(Self::$variant => $reason,)*
+                }
+            }
+
             pub fn danger(self) -> Danger {
                 match self {
                     $(Self::$variant => Danger::$danger,)*
@@ -45,98 +52,61 @@ macro_rules! codes {
 }
 
 codes! {
-    /// A topic was deleted and recreated, losing its data.
-    TopicRecreated = "topic-recreated" High;
-    /// A topic was deleted.
-    TopicRemoved = "topic-removed" High;
-    /// A topic has fewer partitions, although Kafka never removes any.
-    PartitionRemoved = "partition-removed" High;
-    /// An out-of-sync replica was elected leader.
-    UncleanElection = "unclean-election" High;
-    /// A partition has no leader.
-    PartitionOffline = "partition-offline" High;
-    /// A partition has fewer replicas.
-    ReplicasLost = "replicas-lost" High;
-    /// A partition has fewer in-sync replicas than its min.insync.replicas.
-    UnderMinIsr = "under-min-isr" High;
-    /// min.insync.replicas is lower.
-    MinIsrLowered = "min-isr-lowered" High;
-    /// Out-of-sync replicas may now be elected leader.
-    UncleanElectionEnabled = "unclean-election-enabled" High;
-    /// A DENY ACL was removed.
-    DenyRemoved = "acl-deny-removed" High;
-    /// An ALLOW ACL was added.
-    AclOpened = "acl-opened" High;
-    /// Authorization settings changed, such as the authorizer, super users or the default without ACLs.
-    AuthorizationChanged = "authorization-changed" High;
-    /// A SCRAM credential is easier to break.
-    ScramWeakened = "scram-weakened" High;
-    /// A listener no longer encrypts or no longer authenticates.
-    ListenerWeakened = "listener-weakened" High;
-    VoterRemoved = "voter-removed" High;
-    /// A voter has a different directory id.
-    VoterReplaced = "voter-replaced" High;
-    VoterAdded = "voter-added" High;
-    /// A feature is at a lower level.
-    FeatureLowered = "feature-lowered" High;
-    /// Producer ids will be reused.
-    ProducerIdsWentBack = "producer-ids-went-back" High;
-    /// A broker was unregistered while it still has replicas.
-    BrokerRemoved = "broker-removed" High;
-    /// Data is deleted sooner.
-    RetentionShortened = "retention-shortened" Medium;
-    /// cleanup.policy gained `delete` or `compact`.
-    CleanupChanged = "cleanup-changed" Medium;
-    /// Data in remote storage is no longer accessible.
-    RemoteStorageDisabled = "remote-storage-disabled" Medium;
-    /// A replica is in a log directory that failed.
-    ReplicaDirectoryLost = "replica-directory-lost" Medium;
-    /// A broker lost one of its log directories.
-    LogDirectoryLost = "log-directory-lost" Medium;
-    /// A broker is fenced or shutting down.
-    BrokerFenced = "broker-fenced" Medium;
-    /// Fewer replicas are in sync.
-    IsrShrunk = "isr-shrunk" Medium;
-    /// All replicas moved to different brokers.
-    ReplicasReplaced = "replicas-replaced" Medium;
-    /// New topics have fewer replicas.
-    DefaultReplicationLowered = "default-replication-lowered" Medium;
-    /// A password or key changed.
-    SecretChanged = "secret-changed" Medium;
-    SecurityConfigChanged = "security-config-changed" Medium;
-    /// A user's SCRAM password changed.
-    ScramChanged = "scram-changed" Medium;
-    /// A user has a new SCRAM credential.
-    ScramAdded = "scram-added" Medium;
-    /// A delegation token was issued, or its owner changed.
-    TokenAdded = "token-added" Medium;
-    /// A controller that was decommissioned is back.
-    Recommissioned = "controller-recommissioned" Medium;
-    /// The ZooKeeper migration state changed.
-    MigrationChanged = "migration-changed" Medium;
-    /// An ALLOW ACL was removed, or a DENY ACL added.
-    AclClosed = "acl-closed" Low;
-    /// A user can no longer log in with a mechanism.
-    ScramRemoved = "scram-removed" Low;
-    TokenRemoved = "token-removed" Low;
-    /// The maximum message size is lower.
-    MessageSizeLowered = "message-size-lowered" Low;
-    /// A quota was added or lowered.
-    QuotaTightened = "quota-tightened" Low;
-    /// A quota was removed or raised.
-    QuotaLoosened = "quota-loosened" Low;
-    /// A feature was upgraded irreversibly.
-    FeatureRaised = "feature-raised" Low;
-    /// A voter's endpoints changed.
-    VoterMoved = "voter-moved" Low;
-    /// A node runs older software.
-    SoftwareOlder = "software-older" Low;
-    /// A broker changed racks after its replicas were placed.
-    RackChanged = "rack-changed" Low;
-    /// A controller was decommissioned.
-    Decommissioned = "controller-decommissioned" Low;
-    /// A controller was unregistered.
-    ControllerRemoved = "controller-removed" Low;
+    TopicRecreated = "topic-recreated" High, "the name now belongs to a new topic, which has none of the old records";
+    TopicRemoved = "topic-removed" High, "the topic's records are deleted with it";
+    PartitionRemoved = "partition-removed" High,
+        "Kafka never removes partitions from a topic, so metadata was lost or replaced";
+    UncleanElection = "unclean-election" High,
+        "the new leader was out of sync, and the records that it lacked are lost";
+    PartitionOffline = "partition-offline" High, "without a leader, nothing can be read or written";
+    ReplicasLost = "replicas-lost" High, "the records have fewer copies";
+    UnderMinIsr = "under-min-isr" High, "too few replicas are in sync, so writes with acks=all are refused";
+    MinIsrLowered = "min-isr-lowered" High, "fewer copies confirm a write with acks=all";
+    UncleanElectionEnabled = "unclean-election-enabled" High,
+        "a replica that lacks records may be elected, and they are then lost";
+    DenyRemoved = "acl-deny-removed" High, "something that was denied may now be allowed";
+    AclOpened = "acl-opened" High, "something is allowed that may not have been";
+    AuthorizationChanged = "authorization-changed" High,
+        "the authorizer, the super users or the default access changed";
+    ScramWeakened = "scram-weakened" High,
+        "the user's password is easier to break: fewer iterations, or only a weaker mechanism";
+    ListenerWeakened = "listener-weakened" High, "a listener no longer encrypts, or no longer authenticates";
+    VoterRemoved = "voter-removed" High, "the quorum has one voter less";
+    VoterReplaced = "voter-replaced" High, "the voter's former metadata log is lost, or another node has its id";
+    VoterAdded = "voter-added" High, "the quorum has one voter more";
+    FeatureLowered = "feature-lowered" High,
+        "whatever needs the higher level stops working, and its metadata may be lost";
+    ProducerIdsWentBack = "producer-ids-went-back" High, "producer ids will be reused";
+    BrokerRemoved = "broker-removed" High, "the broker was unregistered, but still has replicas";
+    RetentionShortened = "retention-shortened" Medium, "records are deleted sooner";
+    CleanupChanged = "cleanup-changed" Medium, "records that the former policy kept may be deleted or compacted";
+    RemoteStorageDisabled = "remote-storage-disabled" Medium, "records in remote storage are no longer accessible";
+    ReplicaDirectoryLost = "replica-directory-lost" Medium, "a replica is in a log directory that failed";
+    LogDirectoryLost = "log-directory-lost" Medium, "the broker lacks a log directory that it had";
+    BrokerFenced = "broker-fenced" Medium, "the broker is down, starting or shutting down";
+    IsrShrunk = "isr-shrunk" Medium, "fewer replicas are in sync";
+    ReplicasReplaced = "replicas-replaced" Medium, "all replicas moved to different brokers";
+    DefaultReplicationLowered = "default-replication-lowered" Medium, "new topics have fewer replicas";
+    SecretChanged = "secret-changed" Medium, "a password or key was set, changed or removed";
+    SecurityConfigChanged = "security-config-changed" Medium, "a security setting of clients or brokers changed";
+    ScramChanged = "scram-changed" Medium, "the user's former password no longer works";
+    ScramAdded = "scram-added" Medium, "a user can log in who could not";
+    TokenAdded = "token-added" Medium, "anyone who has the token acts as its owner";
+    Recommissioned = "controller-recommissioned" Medium, "a controller that was decommissioned is back";
+    MigrationChanged = "migration-changed" Medium, "the migration from ZooKeeper is in a different state";
+    AclClosed = "acl-closed" Low, "something that was allowed may now be refused";
+    ScramRemoved = "scram-removed" Low, "the user can no longer log in with this mechanism";
+    TokenRemoved = "token-removed" Low, "clients that use the token can no longer log in";
+    MessageSizeLowered = "message-size-lowered" Low, "larger batches are refused";
+    QuotaTightened = "quota-tightened" Low, "clients may be throttled";
+    QuotaLoosened = "quota-loosened" Low, "clients may put more load on the brokers";
+    FeatureRaised = "feature-raised" Low, "the upgrade cannot be undone";
+    VoterMoved = "voter-moved" Low, "the voter has a different address";
+    SoftwareOlder = "software-older" Low, "the node runs an older release";
+    RackChanged = "rack-changed" Low, "the broker's replicas were placed for its former rack";
+    Decommissioned = "controller-decommissioned" Low,
+        "a patched Kafka ignores this controller when it checks an upgrade";
+    ControllerRemoved = "controller-removed" Low, "the controller's registration is gone";
 }
 
 #[cfg(test)]

@@ -4,7 +4,6 @@ use super::{Action, Difference, Found, RiskCode as R, Risks, Value};
 use crate::image::{Image, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{Scope, config as defined, definition, topic_synonyms};
-use crate::text::JavaDouble;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -99,15 +98,6 @@ impl Setting {
         let parts = value.split(',').map(str::trim);
         parts.filter(|part| !part.is_empty()).collect()
     }
-
-    /// Describes the value. Inherited values are labelled, since config files unknown to the log may override them.
-    fn words(&self) -> String {
-        match (&self.value, self.own) {
-            (Some(value), true) => value.clone(),
-            (Some(value), false) => format!("{value} (inherited)"),
-            (None, _) => "no setting".to_owned(),
-        }
-    }
 }
 
 /// The value of a key that a resource does not set: the dynamic cluster-wide default, or else Kafka's default.
@@ -139,67 +129,47 @@ fn secret(difference: &Difference, found: &mut Found) -> bool {
         return false;
     };
     let is = |value: &Option<Value>| matches!(value, Some(Value::Secret(_)));
-    let reason = match (is(&field.before), is(&field.after)) {
-        (false, false) => return false,
-        (true, false) => "a secret that is no longer set",
-        (false, true) => "a secret that was not set before",
-        (true, true) => "another secret",
-    };
-    found.add(R::SecretChanged, reason);
-    true
+    let is_secret = is(&field.before) || is(&field.after);
+    found.add_if(is_secret, R::SecretChanged);
+    is_secret
 }
 
 /// Assesses a config change. `name` is the topic config name if there is one, otherwise the broker config name.
 fn judge(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
-    let change = || format!("{} now, {} before", after.words(), before.words());
-    let numbers = || Some((before.number()?, after.number()?));
-    let lower = || numbers().is_some_and(|(before, after)| after < before);
-    match name {
-        "min.insync.replicas" if lower() => {
-            found.add(R::MinIsrLowered, format!("{}: fewer copies confirm a write with acks=all", change()))
+    let numbers = before.number().zip(after.number());
+    let is_lower = numbers.is_some_and(|(before, after)| after < before);
+    let gains = |policy: &str| after.parts().contains(policy) && !before.parts().contains(policy);
+    let code = match name {
+        "min.insync.replicas" if is_lower => R::MinIsrLowered,
+        "unclean.leader.election.enable" if after.is_true() && !before.is_true() => R::UncleanElectionEnabled,
+        // Kafka: -1 means unlimited; for local retention, -2 means the total retention, which is its upper limit.
+        "retention.ms" | "retention.bytes" | "local.retention.ms" | "local.retention.bytes"
+            if numbers.is_some_and(|(before, after)| after >= 0 && (before < 0 || after < before)) =>
+        {
+            R::RetentionShortened
         }
-        "unclean.leader.election.enable" if after.is_true() && !before.is_true() => {
-            found.add(R::UncleanElectionEnabled, "a replica that lacks records may be elected, and they are then lost")
-        }
-        "retention.ms" | "retention.bytes" | "local.retention.ms" | "local.retention.bytes" => {
-            // Kafka: -1 means unlimited; for local retention, -2 means the total retention, which is its upper limit.
-            let shorter = numbers().is_some_and(|(before, after)| after >= 0 && (before < 0 || after < before));
-            if shorter {
-                let place = if name.starts_with("local.") { " locally, if it is in remote storage" } else { "" };
-                found.add(R::RetentionShortened, format!("{}: older data is deleted{place}", change()));
-            }
-        }
-        "cleanup.policy" => {
-            let (old, new) = (before.parts(), after.parts());
-            let gains = |policy: &str| new.contains(policy) && !old.contains(policy);
-            if gains("delete") {
-                found.add(
-                    R::CleanupChanged,
-                    format!("{}: old data is deleted, including the latest value of each key", change()),
-                );
-            } else if gains("compact") {
-                found.add(R::CleanupChanged, format!("{}: only the latest value of each key is kept", change()));
-            }
-        }
-        "remote.storage.enable" if before.is_true() && !after.is_true() => {
-            found.add(R::RemoteStorageDisabled, change());
-        }
-        "max.message.bytes" if lower() => {
-            found.add(R::MessageSizeLowered, format!("{}: larger batches are refused", change()))
-        }
-        "default.replication.factor" if lower() => {
-            found.add(R::DefaultReplicationLowered, change());
-        }
-        _ => {}
+        "cleanup.policy" if gains("delete") || gains("compact") => R::CleanupChanged,
+        "remote.storage.enable" if before.is_true() && !after.is_true() => R::RemoteStorageDisabled,
+        "max.message.bytes" if is_lower => R::MessageSizeLowered,
+        "default.replication.factor" if is_lower => R::DefaultReplicationLowered,
+        _ => return,
+    };
+    // The difference does not show an inherited value, and a file that the log does not know may override it.
+    match [("was", before), ("is", after)]
+        .into_iter()
+        .find_map(|(verb, side)| Some((verb, side.value.as_ref().filter(|_| !side.own)?)))
+    {
+        Some((verb, value)) => found.add_with(code, format!("the inherited value {verb} {value}")),
+        None => found.add(code),
     }
 }
 
-/// Assesses a change to a broker security config. Free-form values are omitted because they may be sensitive.
+/// Assesses a change to a broker security config.
 fn security(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
     const AUTHORIZATION: [&str; 4] =
         ["allow.everyone.if.no.acl.found", "authorizer.class.name", "principal.builder.class", "super.users"];
     if AUTHORIZATION.contains(&name) {
-        return found.add(R::AuthorizationChanged, "authorization changes");
+        return found.add(R::AuthorizationChanged);
     }
     if name == "ssl.client.auth" {
         // Kafka: SslClientAuth.
@@ -209,31 +179,19 @@ fn security(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
             _ => 0,
         };
         if strength(after) < strength(before) {
-            return found.add(R::ListenerWeakened, format!("{} now, {} before", after.words(), before.words()));
+            return found.add(R::ListenerWeakened);
         }
     }
     let prefixes = ["ssl.", "sasl.", "security.", "listener.name."];
-    if prefixes.iter().any(|prefix| name.starts_with(prefix)) || name == "listener.security.protocol.map" {
-        found.add(R::SecurityConfigChanged, "the security settings of clients or brokers change");
-    }
+    let is_security =
+        prefixes.iter().any(|prefix| name.starts_with(prefix)) || name == "listener.security.protocol.map";
+    found.add_if(is_security, R::SecurityConfigChanged);
 }
 
-pub(super) fn quota(difference: &Difference, key: &str, found: &mut Found) {
+pub(super) fn quota(difference: &Difference, found: &mut Found) {
     let Some(field) = difference.field("value") else {
         return;
     };
-    let side = |value: &Option<Value>| match value {
-        Some(Value::Real(value)) => Some(*value),
-        _ => None,
-    };
-    let show = |value: f64| JavaDouble(value);
-    match (side(&field.before), side(&field.after)) {
-        (None, Some(new)) => found.add(R::QuotaTightened, format!("now limited to {key} {}", show(new))),
-        (Some(old), None) => found.add(R::QuotaLoosened, format!("no longer limited to {key} {}", show(old))),
-        (Some(old), Some(new)) => {
-            let code = if new < old { R::QuotaTightened } else { R::QuotaLoosened };
-            found.add(code, format!("{} now, {} before", show(new), show(old)));
-        }
-        (None, None) => {}
-    }
+    let limit = |value: &Option<Value>| if let Some(Value::Real(limit)) = value { *limit } else { f64::INFINITY };
+    found.add(if limit(&field.after) < limit(&field.before) { R::QuotaTightened } else { R::QuotaLoosened });
 }

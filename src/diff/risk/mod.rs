@@ -21,7 +21,7 @@ use std::sync::OnceLock;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Risk {
     pub code: RiskCode,
-    /// A human-readable explanation.
+    /// [`RiskCode::reason`], followed by any facts that the difference itself does not show.
     pub reason: String,
 }
 
@@ -58,20 +58,25 @@ impl<'a> Risks<'a> {
     pub fn of(&self, difference: &Difference) -> Vec<Risk> {
         let mut found = Found(Vec::new());
         match &difference.id {
-            Id::Topic(id) => partitions::topic(difference, *id, self, &mut found),
+            Id::Topic(_) => {
+                found.add_if(difference.action == Action::Removed, RiskCode::TopicRemoved);
+                // The former topic may still exist, if two share the name.
+                found.add_if(difference.former.is_some(), RiskCode::TopicRecreated);
+            }
             Id::Partition(topic, number) => partitions::partition(difference, *topic, *number, self, &mut found),
             Id::Broker(id) => cluster::broker(difference, *id, self, &mut found),
             Id::Controller(_) => cluster::controller(difference, &mut found),
             Id::Voter(_) => cluster::voter(difference, self, &mut found),
             Id::Feature(name) => cluster::feature(difference, name, &mut found),
-            Id::ZkMigration => cluster::migration(difference, &mut found),
-            Id::ProducerIds => cluster::producer_ids(difference, &mut found),
+            Id::ZkMigration => found.add_if(difference.field("state").is_some(), RiskCode::MigrationChanged),
+            Id::ProducerIds => found.add_if(difference.fell("nextProducerId"), RiskCode::ProducerIdsWentBack),
             Id::Config(resource, key) => configs::config(difference, resource, key, self, &mut found),
             Id::StaticConfig(_, key) => configs::static_config(difference, key, &mut found),
-            Id::Quota(_, key) => configs::quota(difference, key, &mut found),
+            Id::Quota(..) => configs::quota(difference, &mut found),
             Id::Acl(_) => security::acl(difference, self, &mut found),
             Id::Scram(mechanism, user) => security::credential(difference, *mechanism, user, self, &mut found),
-            Id::Token(_) => security::token(difference, &mut found),
+            Id::Token(_) if difference.action == Action::Removed => found.add(RiskCode::TokenRemoved),
+            Id::Token(_) => found.add_if(difference.field("owner").is_some(), RiskCode::TokenAdded),
             Id::Provenance | Id::EpochLeader(_) | Id::EffectiveConfig(..) | Id::ConfigDifference(_) => {}
             Id::File(_) | Id::IgnoredFile(_) | Id::SideFile(_) | Id::Problem(_) | Id::Transaction(_) => {}
         }
@@ -84,20 +89,25 @@ impl<'a> Risks<'a> {
 struct Found(Vec<Risk>);
 
 impl Found {
-    fn add(&mut self, code: RiskCode, reason: impl Into<String>) {
-        self.0.push(Risk { code, reason: reason.into() });
+    fn add(&mut self, code: RiskCode) {
+        self.add_if(true, code);
+    }
+
+    fn add_if(&mut self, applies: bool, code: RiskCode) {
+        self.0.extend(applies.then(|| Risk { code, reason: code.reason().to_owned() }));
+    }
+
+    fn add_with(&mut self, code: RiskCode, facts: String) {
+        self.0.push(Risk { code, reason: format!("{} ({facts})", code.reason()) });
     }
 }
 
 impl Difference {
-    /// The old and new value of a numeric field, or `None` if it is unchanged or either value is missing.
-    fn numbers(&self, name: &str) -> Option<(i64, i64)> {
-        let field = self.field(name)?;
-        Some((field.before.as_ref()?.number()?, field.after.as_ref()?.number()?))
+    /// Whether a numeric field is lower than it was.
+    fn fell(&self, name: &str) -> bool {
+        let number = |value: &Option<Value>| value.as_ref()?.number();
+        self.field(name)
+            .and_then(|field| number(&field.before).zip(number(&field.after)))
+            .is_some_and(|(old, new)| new < old)
     }
-}
-
-/// The text of `value`, or the fallback `none`.
-fn text_or<'v>(value: &'v Option<Value>, none: &'v str) -> &'v str {
-    value.as_ref().and_then(Value::as_text).unwrap_or(none)
 }

@@ -198,9 +198,10 @@ fn the_page_lists_every_kind() {
         .skip_while(|line| !line.starts_with("| danger |"))
         .skip(2)
         .take_while(|line| line.starts_with("| "))
-        .map(|line| line.split(" | ").take(2).collect::<Vec<_>>().join(" | "))
+        .map(str::to_owned)
         .collect();
-    let expected = R::ALL.iter().map(|code| format!("| {} | `{}`", code.danger().name(), code.name()));
+    let expected =
+        R::ALL.iter().map(|code| format!("| {} | `{}` | {} |", code.danger().name(), code.name(), code.reason()));
     assert_eq!(rows, expected.collect::<Vec<_>>());
 }
 
