@@ -213,12 +213,12 @@ pub fn image(data: &[u8]) {
 /// What `audit` runs; `@` is the path. Add new ones at the end, since inputs name them by their place.
 pub const COMMANDS: &[&str] = &[
     "audit @",
-    "audit @ --all",
+    "audit @ -v",
     "audit @ -o json",
     "audit @ -o sarif",
     "audit @ -o junit",
     "info @",
-    "info @ --all",
+    "info @ -v",
     "info @ -o json",
     "whatif @",
     "whatif @ 1 -o json",

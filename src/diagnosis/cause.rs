@@ -1,5 +1,6 @@
 //! Groups problems under their causes, so that one fault raises one alarm.
 
+use crate::error::Place;
 use crate::evidence::{Cluster, NodeRef};
 use crate::log::FileKind;
 use crate::problem::{Code, ConsequenceKind, Problem, Severity};
@@ -79,11 +80,11 @@ impl Cause {
 
     fn explains(&self, other: &Problem) -> bool {
         let own = &self.problem;
-        if other.because.as_ref().is_some_and(|(place, _)| *place == own.place) && self.needs_action() {
+        // Many problems have no place, so that alone does not identify a cause.
+        let is_named =
+            |(place, why): &(Place, String)| *place == own.place && (place.file.is_some() || *why == own.summary);
+        if other.because.as_ref().is_some_and(is_named) && self.needs_action() {
             return own.because.is_none() || own.code == other.code;
-        }
-        if own.code == Code::ELR_WITHOUT_FEATURE && own.place == other.place {
-            return true;
         }
         // A rule reports all its objects in one problem, and what needs no action explains nothing that does.
         if own.evidence.is_some()
@@ -93,7 +94,8 @@ impl Cause {
             return false;
         }
         // The fix for one small file may lose data if applied to another.
-        let is_same_kind = own.code == other.code && (own.code != Code::BadSideFile || own.place == other.place);
+        let has_same_fix = own.place == other.place || !own.fixes.is_empty() && own.fixes == other.fixes;
+        let is_same_kind = own.code == other.code && (own.code != Code::BadSideFile || has_same_fix);
         let is_same_file = own.place.file.as_ref().is_some_and(|file| {
             let kind = FileKind::of_name(&file.file_name().unwrap_or_default().to_string_lossy());
             own.place.file == other.place.file

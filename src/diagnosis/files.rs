@@ -127,6 +127,9 @@ fn is_hidden_by(other: &Problem, problem: &Problem, event: &StartupEvent) -> boo
             last(&other.lost).is_some_and(|end| Some(end) <= last(&event.lost))
         }
         (Code::NoFooter, Code::StateBeforeUnknown) => true,
+        (Code::MisnamedFile, Code::MissingEnd) => {
+            other.rename.as_ref().is_some_and(|(from, _)| Some(from.as_path()) == problem.place.file.as_deref())
+        }
         _ => false,
     }
 }

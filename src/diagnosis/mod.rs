@@ -98,7 +98,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     let mut causes = cause::merge_nodes(cause::group(causes));
     causes.splice(0..0, quorum::check(&election));
     let mut causes = link(causes, cluster);
-    causes.sort_by_key(|cause| (Reverse(cause.problem.severity), rank(cause)));
+    causes.sort_by_key(|cause| (Reverse(urgency(cause)), rank(cause)));
     let mut not_seen = not_seen(cluster, &audit, &causes);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
         not_seen.push("the records that Kafka does not load, which `verify` reads".to_owned());
@@ -171,6 +171,7 @@ fn follows_from(symptom: &Cause, cause: &Cause) -> bool {
                 | Code::MissingReplica
         ),
         Code::SnapshotDiffers => code == Code::SnapshotsDisagree || code == Code::UNREGISTERED_BROKER,
+        Code::ELR_WITHOUT_FEATURE => code == Code::VersionAheadOfLevel && cause.problem.severity == Severity::Error,
         Code::CONFLUENT_SERVER => {
             matches!(code, Code::UnknownRecordType | Code::UnknownRecordVersion | Code::UnknownTag)
         }
@@ -201,7 +202,16 @@ fn link(mut causes: Vec<Cause>, cluster: &Cluster) -> Vec<Cause> {
     causes
 }
 
-/// The order among problems of one severity.
+/// Nothing in the state can be fixed without a leader, so even a warning about that stands among the errors.
+fn urgency(cause: &Cause) -> Severity {
+    if cause.needs_action() && audit::means_no_leader(cause.problem.code) {
+        Severity::Error
+    } else {
+        cause.problem.severity
+    }
+}
+
+/// The order among problems of one urgency.
 fn rank(cause: &Cause) -> u8 {
     match cause.scope {
         // A bad copy may cause any other problem.
@@ -209,8 +219,8 @@ fn rank(cause: &Cause) -> u8 {
         Scope::Files if cause.problem.lost.is_some() && cause.problem.severity == Severity::Error => 2,
         Scope::Quorum => 1,
         Scope::Files | Scope::Node if cause.problem.effect.is_some() => 3,
-        _ if audit::means_no_leader(cause.problem.code) && cause.problem.severity < Severity::Error => 4,
-        Scope::Files | Scope::Node => 5,
+        Scope::Files | Scope::Node => 4,
+        _ if audit::means_no_leader(cause.problem.code) => 5,
         Scope::State => 6,
     }
 }

@@ -174,11 +174,11 @@ fn repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cau
     let current = cluster.current();
     let report = |older: NodeRef| {
         let node = &cluster.nodes[older];
-        let id = node.id().filter(|_| node.has_records() && cluster.agrees_with_best(older))?;
+        let id = node.id().filter(|_| cluster.agrees_with_best(older))?;
         let newer = current.iter().copied().find(|&other| cluster.nodes[other].id() == Some(id))?;
         let (other, labels) = (&cluster.nodes[newer], [older, newer].map(|node| cluster.label(node)));
         let (own_dir, other_dir) = node.directory_id().zip(other.directory_id())?;
-        let is_as_long = node.log_end() == other.log_end();
+        let is_as_long = node.has_records() && node.log_end() == other.log_end();
         if own_dir == other_dir {
             let absent = cluster.absent_voters();
             let voting = cluster.nodes.iter().filter(|node| voters.contains(node)).count();
@@ -191,7 +191,8 @@ fn repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cau
             });
         }
         let disks = registered(other.state().image(), id.0);
-        if current.len() == 1 || disks.contains(&own_dir) && disks.contains(&other_dir) {
+        // Kafka goes by the name, so an empty metadata directory stops it too.
+        if current.len() == 1 && node.has_records() || disks.contains(&own_dir) && disks.contains(&other_dir) {
             let summary = format!("node {id} has two metadata directories, and that in {} is the newer one", labels[1]);
             let fix = Fix::new(format!("make sure that metadata.log.dir points to {}", other.path().display()));
             return Some(cause(cluster, Code::TwoMetadataLogs, &[older], summary).with(|problem| {
@@ -276,9 +277,8 @@ fn too_few_voters(election: &Election<'_>) -> Vec<Cause> {
         return Vec::new();
     }
     // Copies of a few nodes say nothing of the others. A node that was meant to vote and cannot does.
-    let has_lost_vote = |node: &NodeRef| {
-        cluster.nodes[*node].id().is_some_and(|id| voters.ids.contains(&id)) && !voting.contains(node)
-    };
+    let has_lost_vote =
+        |node: &NodeRef| cluster.nodes[*node].id().is_some_and(|id| voters.ids.contains(&id)) && !voting.contains(node);
     let lost: Vec<NodeRef> = current.iter().copied().filter(has_lost_vote).collect();
     let has_newcomer = !voting.is_empty() && current.iter().any(|&node| cluster.nodes[node].is_blank());
     let votes = format!("{} of the {} that a leader needs", voting.len(), counted(voters.majority(), "vote", "votes"));

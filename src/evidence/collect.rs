@@ -253,13 +253,14 @@ fn is_unrelated(error: &Error, files: &Files, path: &Path) -> bool {
 fn find_owner(nodes: &[Node], dir: &LogDir) -> Option<usize> {
     let cluster_id = dir.properties().and_then(|file| file.cluster_id.as_deref());
     let is_sibling = |node: &Node| node.path().parent() == dir.path.parent();
+    let is_same_machine = |node: &Node| is_sibling(node) && nodes.iter().filter(|other| is_sibling(other)).count() == 1;
     let fits = |node: &Node| match dir.node() {
         // A disk of another cluster in the same machine stops the node, so it belongs to it.
         Some(id) => {
             node.id().is_some_and(|own| own.0 == id)
-                && (node.cluster_id() == cluster_id || node.has_records() && is_sibling(node))
+                && (node.cluster_id() == cluster_id || node.has_records() && is_same_machine(node))
         }
-        None => is_sibling(node) && nodes.iter().filter(|other| is_sibling(other)).count() == 1,
+        None => is_same_machine(node),
     };
     let nearness = |node: &Node| node.path().iter().zip(dir.path.iter()).take_while(|(a, b)| a == b).count();
     let candidates = || nodes.iter().enumerate().filter(|(_, node)| !node.log_dirs.is_empty() && fits(node));

@@ -99,9 +99,10 @@ pub(super) fn group(mut nodes: Group) -> Vec<Group> {
 fn shares_records(one: &Node, other: &Node) -> Option<bool> {
     let shared = overlap(&one.log, &other.log);
     let ids = cluster_id(one).zip(cluster_id(other));
+    let diverge = shared.difference.is_some() || shared.harmless.is_some();
     match shared.difference {
         // Different ids alone may be a wrong meta.properties. If the logs also diverge, these are two clusters.
-        Some(_) if ids.is_some_and(|(one, other)| one != other) => Some(false),
+        _ if diverge && ids.is_some_and(|(one, other)| one != other) => Some(false),
         _ if shared.same > 0 => Some(true),
         // Nodes of one quorum may each have continued alone from the start.
         Some(difference) if difference.offset == Offset(0) => {

@@ -67,7 +67,11 @@ pub fn survey(log_dirs: &[LogDir], known: Option<&Known>, node: Option<i32>, clu
         check_names(dir, is_metadata_only, &mut problems);
         // The foreign metadata problem covers all directories.
         let partitions = dir.folders.iter().zip(judgements).filter(|_| !is_foreign);
-        problems.extend(partitions.filter_map(|partition| told::folder(dir, partition, node, known)).collect());
+        for (found, judgement) in partitions {
+            let Some(mut problem) = told::folder(dir, (found, judgement), node, known) else { continue };
+            problem.effect = (judgement.at_start == AtStart::Refuses).then_some(StartupEffect::Refuses);
+            problems.push(problem);
+        }
     }
     Disks { judgements: judged.folders, missing: judged.missing, last_copies: judged.last_copies, problems }
 }

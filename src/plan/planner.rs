@@ -217,12 +217,13 @@ impl Planner<'_> {
     fn rely_on_absent_voters(&mut self, election: &Election<'_>, broken: &[NodeRef]) {
         let is_affected = |&node: &NodeRef| {
             let (own, end) = (&self.cluster.nodes[node], election.startups[node].log_end.1);
+            let repaired = &election.cluster.nodes[node];
             let is_empty_voter =
-                self.voters.contains(own) && !own.has_records() && self.cluster.best_node().has_records();
+                self.voters.contains(own) && !repaired.has_records() && self.cluster.best_node().has_records();
             let mut loss = Loss::default();
-            loss.add_records(&Cluster::new(vec![Arc::clone(own)]), election.cluster.nodes[node].state(), end);
+            loss.add_records(&Cluster::new(vec![Arc::clone(own)]), repaired.state(), end);
             let has_lost =
-                own.log.missing().is_some_and(|missing| missing.code == Code::MissingEnd) || !loss.is_empty();
+                repaired.log.missing().is_some_and(|missing| missing.code == Code::MissingEnd) || !loss.is_empty();
             broken.contains(&node) || is_empty_voter || has_lost || self.forgets_its_vote(node)
         };
         let affected: Vec<NodeRef> = self.current.iter().copied().filter(is_affected).collect();

@@ -27,6 +27,7 @@ pub fn check_loaded(log: &Log) -> Problems {
         checkpoint::alone(file, log, &mut problems);
         checkpoint::against_log(file, log, &mut problems);
     }
+    problems.extend(check_unfinished_snapshot(log));
     // Opening does not report an empty log, because a new log is empty too.
     let is_empty = log.batch_count() == 0 && log.problems().worst() <= Some(Severity::Info);
     if let Some(file) = log.files().first().filter(|_| is_empty) {
@@ -34,6 +35,19 @@ pub fn check_loaded(log: &Log) -> Problems {
         problems.push(Problem::new(Code::EmptyLog, place, "no record in any file: no controller has led yet"));
     }
     problems
+}
+
+/// Kafka loads the newest snapshot even if it has no footer, and then stops at any damage in it.
+fn check_unfinished_snapshot(log: &Log) -> Problems {
+    use Code::{CrcMismatch, NoFooter, NoHeader, NotABatch, UnsupportedMagic, ZeroTail};
+    let unfinished = log.problems().kept().iter().filter(|problem| problem.code == NoFooter);
+    let newest = unfinished.filter_map(|problem| problem.place.file.as_ref()).max();
+    let Some(path) = newest.filter(|path| log.checkpoint().is_none_or(|used| used.path() < *path)) else {
+        return Problems::default();
+    };
+    let mut problems = check_snapshot_file(path, log);
+    problems.retain_codes(|code| matches!(code, CrcMismatch | NoHeader | NotABatch | UnsupportedMagic | ZeroTail));
+    problems.beyond(log.problems())
 }
 
 /// The size in bytes of all that [`check_every_record`] reads.
@@ -64,12 +78,12 @@ pub fn check_every_record(log: &Log) -> Problems {
     problems
 }
 
-fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Problems {
+fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Problems {
     let snapshot = match Log::open(path, &Options { at: None, ..log.options().clone() }) {
         Ok(snapshot) => Arc::new(snapshot),
         Err(error) => {
             let unreadable = || {
-                let summary = format!("an older snapshot cannot be read: {error}");
+                let summary = format!("the file cannot be read: {error}");
                 Problem::new(Code::UnreadableFile, Place::file(Arc::clone(path)), summary)
             };
             return Problems::from_iter([error
@@ -85,6 +99,11 @@ fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Problems {
         checkpoint::alone(file, &snapshot, &mut problems);
         checkpoint::against_log(file, log, &mut problems);
     }
+    problems
+}
+
+fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Problems {
+    let mut problems = check_snapshot_file(path, log);
     problems.edit(|problem| {
         problem.summary = format!("in an older snapshot, {}", problem.summary);
         (problem.effect, problem.kafka) = (None, Some("does not load this file".to_owned()));

@@ -352,7 +352,8 @@ fn the_first_to_start_can_elect_and_have_the_records() {
         (vec![short3(1), short3(2), long3(3), long3(4).noops(1, 1)], Some(vec![1, 3])),
         (vec![short3(1), long3(2), long3(3), long3(4).noops(1, 1)], None),
         (five(short(3, &FIVE_VOTERS)), Some(vec![1, 2, 3])),
-        (five(Node::new(3)), Some(vec![1, 2, 4])),
+        // Any three of these four include a node that has the record.
+        (five(Node::new(3)), Some(vec![1, 2, 4, 5])),
         (five(long(3, &FIVE_VOTERS)), None),
     ] {
         let answer = assess(nodes);

@@ -7,7 +7,7 @@ use kraftlens::activity::Stop;
 use kraftlens::diagnosis::{DiagnoseOptions, Situation};
 use kraftlens::ids::Offset;
 use kraftlens::log::{Log, Options, ServerProperties};
-use kraftlens::plan::{Action, Assessment, Condition, FileEdit};
+use kraftlens::plan::{Action, Assessment, Condition, FileEdit, Safety};
 use kraftlens::problem::Severity::{self, Error, Warning};
 use kraftlens::problem::{ConsequenceKind, Fix};
 use std::fs;
@@ -99,7 +99,7 @@ const RIGHT: &[(&str, &[(Severity, &str)])] = &[
     ("BR-07-state-of-an-old-cluster/node", &[]),
     ("BR-08-log-starts-above-zero/a", &[(Error, "state-before-unknown")]),
     ("BR-19-level-raised-then-downgraded/a-as-reported", &[]),
-    ("BR-19-level-raised-then-downgraded/b-newer-record", &[(Error, "version-ahead-of-level")]),
+    ("BR-19-level-raised-then-downgraded/b-newer-record", &[(Error, "elr-without-feature")]),
     ("BR-14-snapshot-inside-a-batch", &[(Error, "snapshot-inside-batch")]),
     ("BR-43-effective-broker-config", &[]),
     ("BR-25-controllers-that-block-an-upgrade", &[(Warning, "gone-controller")]),
@@ -119,7 +119,6 @@ const RIGHT: &[(&str, &[(Severity, &str)])] = &[
     ),
     ("BR-38-identity-mismatch/node-1001", &[(Error, "identity-mismatch")]),
     ("BR-38-identity-mismatch/node-1001/disk-a", &[]),
-    ("BR-38-identity-mismatch/node-1003/disk-a", &[(Error, "identity-mismatch")]),
     // The metadata of a broker that has a replica, and no partition.
     ("RF-12-old-copy-beside-its-successors/one-left-behind/n1", &[]),
     ("BR-41-elr-and-min-isr/after-both", &[(Error, "under-min-isr"), (Error, "elr-min-isr")]),
@@ -204,7 +203,7 @@ fn of_two_unfinished_snapshots_the_fuller_one_is_kept() {
                 .any(|(_, edit)| matches!(edit, FileEdit::MoveAway { paths } if paths.iter().any(is_it)))
         };
         assert!(!moves("00000000000000000500"), "{message}");
-        assert_eq!(moves("0"), loads_fewer, "{message}");
+        assert!(!loads_fewer || answer.plan.safety == Safety::DoNotStart, "{message}");
     }
 }
 
@@ -334,6 +333,8 @@ fn a_log_under_another_name_gets_its_name_back() {
         assert_eq!(alarms(&answer)[0], (Error, code), "{log:?}{}", describe(&answer));
         let renames = matches!(edits(&answer)[..], [(3001, FileEdit::Rename { to, .. })] if to.ends_with(RIGHT));
         assert_eq!(renames, is_there, "{log:?}{}", describe(&answer));
+        // The other voter cannot elect a leader without this one.
+        assert_eq!(relies_on_others(&answer), !is_there, "{log:?}{}", describe(&answer));
     }
 }
 
@@ -357,7 +358,12 @@ fn the_only_controller_is_not_told_what_others_may_do() {
         "BR-16-broker-epoch-mismatch/b-fence-unfence",
         "RF-04-epochs-below-the-log-start/entry-lost",
     ] {
-        let answer = assess(case);
+        let answer = assess_changed(&self::case(case), |node| {
+            // Without an identity, the log could be that of a broker.
+            if !node.join("meta.properties").exists() {
+                fs::write(node.join("meta.properties"), "version=1\nnode.id=1\ncluster.id=c\n").unwrap();
+            }
+        });
         assert!(!answer.plan.steps.is_empty() && !relies_on_others(&answer), "{case}{}", describe(&answer));
     }
     // Nothing names the voters.

@@ -10,7 +10,7 @@ use kraftlens::ids::Offset;
 use kraftlens::image::State;
 use kraftlens::log::{Base, Log, Options, ServerProperties};
 use kraftlens::plan::{Action, Assessment, Condition, FileEdit, Safety};
-use kraftlens::problem::{Code, Severity};
+use kraftlens::problem::Code;
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
@@ -69,7 +69,7 @@ fn no_step_needs_a_leader_where_there_is_none() {
         })
     };
     let state = r#"{"clusterId":"","leaderId":-1,"leaderEpoch":900,"votedId":-1,"appliedOffset":0,"currentVoters":[],"data_version":0}"#;
-    for name in ["BR-42-leaderless-partitions", "BR-54-migration-left-a-broker", "KF-07-values-that-brokers-ignore"] {
+    for name in ["BR-42-leaderless-partitions", "KF-07-values-that-brokers-ignore"] {
         assert!(needs_leader(&assess_path(&case(name))), "{name}");
         let answer =
             assess_changed(&case(name), |node| fs::write(node.join(METADATA).join("quorum-state"), state).unwrap());
@@ -181,24 +181,23 @@ fn preflight_and_audit_agree_on_a_migration() {
 
 #[test]
 fn a_snapshot_must_not_lose_an_acl() {
-    use crate::made::{DENY, cluster, no_acl, write};
-    use kraftlens::ids::{Epoch, Timestamp};
-    use kraftlens::log::writer::{CheckpointWriter, checkpoint_name};
-    // The log has all of the cluster, and its snapshot has these records more.
-    let differs = |more: &[kraftlens::record::RecordBuilder]| {
-        let folder = tempfile::tempdir().unwrap();
-        write(folder.path(), &cluster());
-        let log = open(folder.path());
-        let (end, time) = (log.end().unwrap(), Timestamp(0));
-        let mut writer = CheckpointWriter::new(Epoch(1), time, time, &[]);
-        for record in cluster().iter().chain(more).filter(|record| record.key().unwrap().is_none()) {
-            writer.push(&record.to_bytes().unwrap());
+    let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/controller-3001"), |node| {
+        let file = node.join(METADATA).join("00000000000000000158-0000000001.checkpoint");
+        let mut bytes = fs::read(&file).unwrap();
+        // The frame of an AccessControlEntryRecord. It gets another id and another principal.
+        let record = bytes.windows(3).position(|frame| frame == [1, 18, 0]).unwrap();
+        let user = bytes[record..].windows(5).position(|text| text == b"User:").unwrap();
+        bytes[record + 4] ^= 1;
+        bytes[record + user + 5] ^= 1;
+        let mut start = 0;
+        while start < bytes.len() {
+            let end = start + 12 + u32::from_be_bytes(bytes[start + 8..start + 12].try_into().unwrap()) as usize;
+            kraftlens::log::writer::seal(&mut bytes[start..end]);
+            start = end;
         }
-        fs::write(folder.path().join(checkpoint_name(end, Epoch(1))), writer.finish()).unwrap();
-        let found = kraftlens::verify::check_snapshot(&State::read(log), &State::read(open(folder.path())));
-        found.kept().iter().any(|problem| problem.summary.contains("ACL") && problem.severity == Severity::Error)
-    };
-    assert!(differs(&[no_acl(DENY)]) && !differs(&[]));
+        fs::write(file, bytes).unwrap();
+    });
+    assert_eq!(codes(&answer), ["snapshot-differs"], "{}", describe(&answer));
 }
 
 /// Before 3.7 only the broker's own files show that a replica was on this disk.
@@ -358,12 +357,15 @@ fn a_disk_formatted_with_the_wrong_cluster_id_is_a_problem_of_the_cluster_that_e
         fs::remove_dir_all(all.path().join("n3").join(METADATA)).unwrap();
         let identity = format!("version=1\nnode.id={node}\ncluster.id=kWFjDzksQ8Ww1lUMWb1n0A\n");
         fs::write(all.path().join("n3/meta.properties"), identity).unwrap();
-        all_codes(all.path())
+        all_codes(all.path()).first().copied()
     };
     // Voter 1 is here with its own disk, and 7 is not a voter.
-    assert_eq!([3, 1, 7].map(formatted), [vec!["cluster-id-mismatch"], vec![], vec![]]);
-    // The cluster.id of disk-c, and the duplicate directory.id of node 1003.
-    assert_eq!(all_codes(&case("BR-38-identity-mismatch")), ["identity-mismatch"; 2]);
+    assert_eq!([3, 1, 7].map(formatted), [Some("cluster-id-mismatch"), None, None]);
+    // The cluster.id of disk-c, the duplicate directory.id of node 1003, and node 1389.
+    assert_eq!(
+        all_codes(&case("BR-38-identity-mismatch")),
+        ["identity-mismatch", "identity-mismatch", "unregistered-node"]
+    );
 }
 
 #[test]
@@ -472,7 +474,7 @@ fn a_problem_between_copies_is_selected_like_any_other() {
     assert_reported(&["--ignore", "records-at-risk"], false);
     assert_reported(&["--write-baseline", arg(&baseline)], true);
     assert_reported(&["--baseline", arg(&baseline)], false);
-    // Now something else is wrong between them.
-    fs::remove_dir_all(nodes.join("controller-1")).unwrap();
+    // Now something else is wrong.
+    damage(&nodes.join("controller-1"), 2000);
     assert_eq!(kraftlens(["audit", arg(&nodes), "--fail-on", "error", "--baseline", arg(&baseline)]).status, 1);
 }

@@ -94,11 +94,11 @@ fn odd_identities_are_found_on_their_nodes() {
     assert_eq!(nodes_with("identity-mismatch"), [1001, 1003], "{}", describe(&answer));
     assert_eq!(nodes_with("unregistered-node"), [1389], "{}", describe(&answer));
     assert_eq!(nodes_with("no-directory-id"), [1002, 1389], "{}", describe(&answer));
-    // The two that agree, and the registration knows a third.
+    // The two that agree. The registration knows a third, but this copy has no partitions at all.
     let two = assess_changed(&case("BR-38-identity-mismatch/node-1001"), |node| {
         fs::remove_dir_all(node.join("disk-c")).unwrap();
     });
-    assert!(codes(&two) == ["info absent-directory"] && starts(&two), "{}", describe(&two));
+    assert!(codes(&two).is_empty() && starts(&two), "{}", describe(&two));
 }
 
 /// Reserved ids stand for no directory that could be the wrong one.
@@ -315,7 +315,8 @@ fn what_keeps_a_broker_from_starting_is_told() {
     // A second metadata log.
     fs::create_dir(disks.path("d2/__cluster_metadata-0")).unwrap();
     let mismatch = ["error identity-mismatch"];
-    assert_eq!(disks.told(""), told(&mismatch, "", false));
+    let answer = disks.assess();
+    assert!(find(&answer, "two-metadata-logs").is_some() && !self::starts(&answer), "{}", describe(&answer));
     fs::remove_dir(disks.path("d2/__cluster_metadata-0")).unwrap();
 
     // A reserved directory id, then one that the broker has not registered.
@@ -430,10 +431,15 @@ fn the_last_copy_may_still_be_there_under_another_name() {
 }
 
 #[test]
-fn a_disk_that_is_gone_costs_what_only_it_had() {
+fn a_replaced_disk_costs_what_only_it_had() {
     for (disk, severity) in [("d1", Severity::Error), ("d2", Severity::Warning)] {
         let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic"), |all| {
-            fs::remove_dir_all(all.join("broker-1").join(disk)).unwrap();
+            let dir = all.join("broker-1").join(disk);
+            let identity = fs::read_to_string(dir.join("meta.properties")).unwrap();
+            let kept: Vec<&str> = identity.lines().filter(|line| !line.starts_with("directory.id")).collect();
+            fs::remove_dir_all(&dir).unwrap();
+            fs::create_dir(&dir).unwrap();
+            fs::write(dir.join("meta.properties"), format!("{}\ndirectory.id={U}\n", kept.join("\n"))).unwrap();
         });
         let absent = problems(&answer).filter(|problem| problem.code.as_str() == "absent-directory");
         assert_eq!(absent.map(|problem| problem.severity).max(), Some(severity), "{disk}{}", describe(&answer));

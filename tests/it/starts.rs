@@ -41,8 +41,9 @@ fn logs_are_opened_as_by_kafka() {
             }
             found
         });
-        // With a foreign identity or topic id Kafka does not come to the log.
-        let is_opened = start.kafka.get("log").is_some() || start.kafka["damage"].is_null();
+        // With a foreign or empty identity or topic id Kafka does not come to the log.
+        let is_stopped_early = !start.kafka["damage"].is_null() || start.name.ends_with("/all-files-empty");
+        let is_opened = start.kafka.get("log").is_some() || !is_stopped_early;
         if is_opened && found.as_ref() != start.kafka.get("log") {
             wrong.push(format!("{}: {recovery:?}, Kafka {:?}", start.name, start.kafka.get("log")));
         }
@@ -56,6 +57,8 @@ const ELSEWHERE: &[&str] = &[
     "cases/BR-02-wrong-file-given",
     "cases/BR-38-identity-mismatch/node-1001",
     "cases/KF-09-disks-in-the-wrong-machines/broker-21",
+    // Its level is in confluent.metadata.version, which only Confluent Server reads.
+    "cases/RF-25-tags-of-confluent-server/confluent",
     // An ELR at a level that cannot hold it: the broker waits for ever to be caught up.
     "cases/BR-19-level-raised-then-downgraded/b-newer-record/__cluster_metadata-0",
 ];

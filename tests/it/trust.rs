@@ -142,7 +142,7 @@ fn every_view_says_how_it_was_read() {
         assert!(words.contains(fact), "{words}");
         for command in ["ls", "tree", "records"] {
             let ran = run(&[command, flag], &path);
-            assert_eq!(ran.status, 1, "{command} {flag}: problems stay");
+            assert_eq!(ran.status, 0, "{command} {flag}: {}", ran.err);
             assert!(ran.err.contains(words), "{command} {flag}: {}", ran.err);
         }
         let info = run(&["info", flag], &path).out;

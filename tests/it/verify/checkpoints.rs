@@ -3,7 +3,7 @@
 use super::inputs::{Folder, TIME, codes, leader_change, level, remarks, topic};
 use super::{report, told};
 use kraftlens::ids::{Epoch, Offset, Timestamp};
-use kraftlens::log::writer::{BatchWriter, CheckpointWriter, control_key, seal, segment_name};
+use kraftlens::log::writer::{BatchWriter, CheckpointWriter, control_key, segment_name};
 use kraftlens::problem::{Code, Severity, StartupEffect};
 
 /// The name of a snapshot.
@@ -156,23 +156,22 @@ fn checkpoints_that_the_state_does_not_rest_on_are_checked_too() {
     let mut no_header = batches(&older);
     no_header.remove(0);
     for (bytes, opened, verified) in [
-        (older.clone(), &[][..], &[][..]),
-        (cut, &[Code::NoFooter], &[Code::NoFooter, Code::CutBatch]),
-        (vec![], &[Code::NoFooter], &[Code::NoFooter]),
-        (vec![0; 300], &[Code::NoHeader], &[Code::NoHeader, Code::NoFooter, Code::ZeroTail]),
-        (b"words, and no batch at all, no, none".to_vec(), &[Code::NoHeader], &[Code::NoHeader]),
-        (no_header.concat(), &[Code::NoHeader], &[Code::NoHeader, Code::SnapshotMismatch]),
-        (flipped, &[], &[Code::CrcMismatch]),
+        (older.clone(), None, None),
+        (cut, Some(Code::NoFooter), None),
+        (vec![], Some(Code::NoFooter), None),
+        (vec![0; 300], Some(Code::NoHeader), None),
+        (b"words, and no batch at all, no, none".to_vec(), Some(Code::NoHeader), None),
+        (no_header.concat(), Some(Code::NoHeader), None),
+        (flipped, None, Some((WARNING, Code::CrcMismatch))),
     ] {
         let folder = log();
         folder.beside(&name(2, 1), &bytes);
         folder.beside(&name(4, 1), written(1, TIME, &state()));
         let report = folder.report();
-        let error = |code: &Code| (ERROR, *code);
-        codes(&report, &verified.iter().map(error).collect::<Vec<_>>());
+        codes(&report, opened.map(|code| (ERROR, code)).or(verified).as_slice());
         let log = kraftlens::log::Log::open(&folder.path(), &Default::default()).unwrap();
         let found: Vec<_> = log.problems().kept().iter().map(|f| f.code).collect();
-        assert_eq!(found, opened, "{} bytes", bytes.len());
+        assert_eq!(found, opened.as_slice(), "{} bytes", bytes.len());
         // The newer one is loaded.
         assert!(report.at_start.is_empty(), "{:?}", report.at_start);
     }
@@ -288,17 +287,21 @@ fn a_cut_behind_a_checkpoint_costs_the_whole_log() {
     assert_eq!(lost.offsets, Some((Offset(4), Offset(5))));
 }
 
+/// Kafka reads only the records of this file, and needs a metadata.version among them.
 #[test]
 fn bootstrap_in_the_log_dir_is_checked() {
     let bootstrap = |epoch: i32, time: i64| written(epoch, Timestamp(time), &[level()]);
     let mut damaged = bootstrap(0, 0);
     let at = damaged.len() - 90;
     damaged[at] ^= 1;
+    let mut headless = Vec::new();
+    BatchWriter::new(Offset(0), Epoch(0), TIME).record(None, Some(&level())).write(&mut headless);
     for (bytes, expected) in [
         (bootstrap(0, 0), &[][..]),
-        (bootstrap(3, 0), &[(ERROR, Code::SnapshotMismatch)]),
+        (bootstrap(3, 0), &[]),
+        (headless, &[]),
         // The bit is in the name of the feature.
-        (damaged, &[(ERROR, Code::BadSideFile), (ERROR, Code::CrcMismatch)]),
+        (damaged, &[(ERROR, Code::BadSideFile)]),
     ] {
         let folder = log();
         folder.report();
@@ -307,15 +310,4 @@ fn bootstrap_in_the_log_dir_is_checked() {
         std::fs::write(above.join("bootstrap.checkpoint"), bytes).unwrap();
         codes(&report(&folder.path()), expected);
     }
-    let mut batch = BatchWriter::new(Offset(0), Epoch(0), TIME);
-    batch = batch.record(None, Some(&level()));
-    let mut bytes = Vec::new();
-    batch.write(&mut bytes);
-    seal(&mut bytes);
-    let folder = log();
-    folder.report();
-    let above = folder.path().parent().unwrap().to_owned();
-    std::fs::write(above.join("meta.properties"), "version=1\nnode.id=1\ncluster.id=a\n").unwrap();
-    std::fs::write(above.join("bootstrap.checkpoint"), bytes).unwrap();
-    codes(&report(&folder.path()), &[(ERROR, Code::NoHeader), (ERROR, Code::NoFooter)]);
 }
