@@ -89,7 +89,7 @@ fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         let (code, summary) = match (fork.kind, fork.last_common) {
             (ForkKind::SplitBrain, Some(last)) => (
                 Code::SplitBrain,
-                format!("split brain: {kept_names} and {names} each went on alone after offset {last}{time}"),
+                format!("split brain: {kept_names} and {names} each continued alone after offset {last}{time}"),
             ),
             (ForkKind::SplitBrain, None) => {
                 (Code::SplitBrain, format!("split brain: {kept_names} and {names} began different logs for one quorum"))
@@ -280,7 +280,8 @@ fn too_few_voters(election: &Election<'_>) -> Vec<Cause> {
     let has_lost_vote =
         |node: &NodeRef| cluster.nodes[*node].id().is_some_and(|id| voters.ids.contains(&id)) && !voting.contains(node);
     let lost: Vec<NodeRef> = current.iter().copied().filter(has_lost_vote).collect();
-    let has_newcomer = !voting.is_empty() && current.iter().any(|&node| cluster.nodes[node].is_blank());
+    let is_new = |&node: &NodeRef| cluster.nodes[node].is_blank() && !cluster.nodes[node].uses_zookeeper();
+    let has_newcomer = !voting.is_empty() && current.iter().any(is_new);
     let votes = format!("{} of the {} that a leader needs", voting.len(), counted(voters.majority(), "vote", "votes"));
     let summary = if lost.is_empty() {
         format!("these nodes have only {votes}")

@@ -55,7 +55,9 @@ pub(super) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
     let shared: Vec<_> = ids(left).intersection(&ids(right)).copied().collect();
     let leaders = first_leader(l, difference.offset).zip(first_leader(r, difference.offset));
     let is_split = shared == [None] && leaders.is_some_and(|(one, other)| are_disjoint(one, other));
-    if shared.is_empty() || is_split || is_reset(l, r, &difference) {
+    // A copy without meta.properties may be of any node, and one leader does not write an offset twice.
+    let may_be_same = difference.left.1 == difference.right.1 && ids(left).union(&ids(right)).any(Option::is_none);
+    if shared.is_empty() && !may_be_same || is_split || is_reset(l, r, &difference) {
         return false;
     }
     let is_alone = [l, r].iter().all(|node| node.voter_ids().len() == 1);

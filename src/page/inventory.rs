@@ -8,7 +8,7 @@ use crate::evidence::Node;
 use crate::ids::Timestamp;
 use crate::image::{Image, METADATA_VERSION, QuorumKind, State, TransactionEnd, TypeTally, Voter};
 use crate::kafka::codes::ZkMigrationState;
-use crate::log::{Batch, Log, LogFile};
+use crate::log::{Base, Batch, Log, LogFile};
 use crate::model::{directory_name, static_configs};
 use crate::plan::Assessment;
 use crate::problem::Code;
@@ -101,7 +101,12 @@ fn files(node: &Node) -> Vec<Row> {
         }
     }
     rows.push(Row::new("as a backup", Backup::of(state).words()));
-    let reach = log.reach().into_iter().filter(|run| run.last.0 >= 0);
+    // `--at` also reads the files that Kafka was about to delete.
+    let reach = log
+        .again(None, Base::History)
+        .map_or_else(|_| log.reach(), |history| history.reach())
+        .into_iter()
+        .filter(|run| run.last.0 >= 0);
     let reach = reach.map(|run| {
         format!("offset {}{} to offset {}{}", run.first, time(run.first_time), run.last, time(run.last_time))
     });

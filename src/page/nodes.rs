@@ -77,6 +77,9 @@ impl Page {
                     .into_iter()
                     .map(|(class, count)| format!("{} {}", Thousands(count), describe_class(class)))
                     .collect();
+                if classes.is_empty() && node.log_dirs.len() == 1 && node.has_records() {
+                    continue;
+                }
                 let partitions = if classes.is_empty() { "none".to_owned() } else { classes.join(", ") };
                 let id = dir.id().map_or_else(String::new, |id| format!(" ({id})"));
                 rows.push(Row::new("partitions", format!("in {}{id}: {partitions}", dir.path.display())));
@@ -114,10 +117,14 @@ fn log_row(cluster: &Cluster, index: NodeRef) -> Row {
     }
     let is_other_history = !cluster.agrees_with_best(index) && cluster.damaged_headers.is_empty();
     let is_older_copy = node.id().is_some() && node.metadata_dir().is_some() && !cluster.current().contains(&index);
+    let quorum = cluster.best_node().state().image().quorum();
+    let mut former = quorum.voter_history().iter().flat_map(|set| &set.voters).map(|voter| voter.id);
+    let is_removed = former.any(|id| node.id() == Some(id) && !quorum.voter_ids().contains(&id));
     let notes = [
         (is_damaged && node.has_records() && !cluster.damaged_headers.contains_key(&index), "damaged"),
         (is_other_history, "another history"),
         (is_older_copy, "an older copy"),
+        (is_removed, "removed from the voters"),
     ];
     parts.extend(notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()));
     Row::new(cluster.name(index), parts.join("; ")).toned(is_damaged.then_some(Tone::Bad))

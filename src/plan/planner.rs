@@ -496,7 +496,10 @@ impl Planner<'_> {
     // Checked with Kafka 4.4.0: new disks with the ids of lost voters and a copy of the log elect a leader.
     fn replace_lost_voters(&mut self) {
         let absent = self.cluster.absent_voters();
-        if self.nodes_with(Code::TooFewVoters).is_empty() || absent.is_empty() || self.plan.safety == Safety::DoNotStart {
+        // That no controller is here raises no alarm, but those who have lost them all need the way back.
+        let has_only_observers = self.diagnosis.has(Code::TooFewVoters) && self.controllers().is_empty();
+        let is_needed = has_only_observers || !self.nodes_with(Code::TooFewVoters).is_empty();
+        if !is_needed || absent.is_empty() || self.plan.safety == Safety::DoNotStart {
             return;
         }
         if self.plan.has_only_fixes() {

@@ -71,14 +71,14 @@ impl Loss {
                 continue;
             }
             let fork = (!cluster.agrees_with_best(index)).then(|| first_difference(kept.image().log(), &node.log));
-            let from = match (cluster.damaged_headers.contains_key(&index), fork.flatten()) {
+            let has_damaged_header = cluster.damaged_headers.contains_key(&index);
+            let from = match (has_damaged_header, fork.flatten()) {
                 (false, Some(fork)) => fork.min(end),
                 _ => end,
             };
             // The offsets in a damaged header mean nothing.
-            let own_end =
-                if cluster.damaged_headers.contains_key(&index) { node.contiguous_end() } else { node.log_end().1 };
-            let unread = unread_ranges(node).filter(|(_, last)| *last >= from);
+            let own_end = if has_damaged_header { node.contiguous_end() } else { node.log_end().1 };
+            let unread = unread_ranges(node, has_damaged_header).filter(|(_, last)| *last >= from);
             let unread: Vec<_> = unread.map(|(first, last)| (first.max(from), last)).collect();
             let has_changes = changes(&node.log, from).any(|record| record.offset() < own_end);
             if from < own_end && (has_changes || !unread.is_empty() || node.snapshot_end() > Some(from)) {
@@ -152,11 +152,12 @@ impl Loss {
 }
 
 /// The ranges of offsets that a node once had, and that cannot be read there any more.
-fn unread_ranges(node: &Node) -> impl Iterator<Item = (Offset, Offset)> {
+fn unread_ranges(node: &Node, has_damaged_header: bool) -> impl Iterator<Item = (Offset, Offset)> {
     let is_segment = |file: &std::path::Path| node.log.segments().iter().any(|segment| **segment.path() == *file);
     let problems = node.problems().kept().iter().filter(move |problem| {
         let is_in_log = problem.code == Code::MissingEnd || problem.place.file.as_deref().is_some_and(is_segment);
-        problem.severity == Severity::Error && problem.code.is_damage() && is_in_log
+        let is_apparent = has_damaged_header && problem.code == Code::OffsetGap;
+        problem.severity == Severity::Error && problem.code.is_damage() && is_in_log && !is_apparent
     });
     problems.filter_map(|problem| problem.lost.as_ref()?.offsets)
 }

@@ -319,14 +319,14 @@ codes! {
     ];
 
     // quorum: the nodes of a cluster against each other
-    /// Two groups of nodes that each went on with their own log.
+    /// Two groups of nodes that each continued with their own log.
     SplitBrain = "split-brain", Error, ["Found duplicate TopicRecord*with a different ID"];
     /// Voters that were formatted again and began a new log, while other nodes have the old one.
     ReformattedVoter = "reformatted-voter", Error, [
         "does not exist in the metadata image",
         "treat it as a stray log",
     ];
-    /// A voter's disk that was restored to an earlier state, and went on from there.
+    /// A voter's disk that was restored to an earlier state, and continued from there.
     NodeReset = "node-reset", Warning;
     /// The end of a log that the other nodes replaced, and that was probably never committed.
     UncommittedTail = "uncommitted-tail", Info;

@@ -67,6 +67,7 @@ fn sentences_are_plain_and_written_down() {
     let rule = |(words, _): &(&str, &str)| format!(r"(?i)(^|[\s(])({words})($|[\s,.;:)])");
     let rules = RegexSet::new(RULED_OUT.iter().map(rule)).unwrap();
     let better = |text: &str| rules.matches(text).into_iter().map(|rule| RULED_OUT[rule].1);
+    let is_kafkas = |text: &str| kraftlens::problem::Code::ALL.iter().any(|code| code.messages().contains(&text));
     let mut files = Vec::new();
     sources(&project().join("src"), &mut files);
     files.sort();
@@ -82,7 +83,7 @@ fn sentences_are_plain_and_written_down() {
         for sentence in sentences {
             page.push_str(&format!("{sentence}\n"));
             let words = names.replace_all(sentence, "");
-            for ours in better(&words) {
+            for ours in better(&words).filter(|_| !is_kafkas(sentence)) {
                 wrong.push(format!("{name}: {sentence}\n  better: {ours}"));
             }
         }

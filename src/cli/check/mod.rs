@@ -18,7 +18,7 @@ use crate::error::Error;
 use crate::evidence::{Cluster, Evidence, IdCollision, collect};
 use crate::image::State;
 use crate::log::ServerProperties;
-use crate::plan::{Assessment, assess};
+use crate::plan::{Assessment, Plan, Safety, assess};
 use args::{Format, Shared};
 use std::path::{Path, PathBuf};
 
@@ -66,7 +66,11 @@ impl<'a> Request<'a> {
         ignored.iter().for_each(|error| common.note(format!("ignored {error}")));
         let progress = Passes::new("checking", &common.stop);
         let clusters = clusters.into_iter().map(|cluster| assess(cluster, &self.options, &progress));
-        let clusters = clusters.collect::<Option<_>>().ok_or_else(stopped)?;
+        let mut clusters: Vec<Assessment> = clusters.collect::<Option<_>>().ok_or_else(stopped)?;
+        // What could not be read may contradict an all-clear, so that is no reason to start anything.
+        for one in clusters.iter_mut().filter(|one| !unreadable.is_empty() && one.diagnosis.worst().is_none()) {
+            one.plan = Plan { safety: Safety::Unknown, steps: Vec::new(), ..std::mem::take(&mut one.plan) };
+        }
         Ok(Report { request: self, clusters, collisions, unreadable })
     }
 

@@ -38,7 +38,8 @@ pub(super) fn page(report: &Report<'_>, common: &Common) -> Page {
 
 /// A command about the same paths, ready to paste.
 fn hint(report: &Report<'_>, before: &[&str], after: &[&str], common: &Common) -> String {
-    let paths: Vec<_> = report.request.shared.paths.iter().map(|path| path.to_string_lossy()).collect();
+    let mut paths: Vec<_> = report.request.shared.paths.iter().map(|path| path.to_string_lossy()).collect();
+    paths.sort();
     common.hint(&[before, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>(), after].concat())
 }
 

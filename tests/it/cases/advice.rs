@@ -2,7 +2,7 @@
 
 use super::input;
 use crate::cli::{self, arg, cluster_of, copy, items, kraftlens, start_order};
-use crate::support::{samples, walk};
+use crate::support::{has_facts, samples, walk};
 use serde_json::Value;
 use std::path::Path;
 
@@ -56,7 +56,8 @@ fn commands_name_their_objects() {
         ("BR-41-elr-and-min-isr/after-both", "--entity-name 0 --delete-config min.insync.replicas"),
         ("BR-42-leaderless-partitions", "partition:orders-3"),
         ("BR-54-migration-left-a-broker", "--id 2"),
-        ("KF-07-values-that-brokers-ignore", "--entity-name 1 --delete-config log.retention.ms,message.max.bytes"),
+        ("KF-07-values-that-brokers-ignore", "--entity-name 1 --delete-config log.retention.ms"),
+        ("KF-07-values-that-brokers-ignore", "--entity-name 1 --delete-config message.max.bytes"),
     ] {
         let steps = steps(case, None);
         assert!(steps.contains(named), "{case}: {steps}");
@@ -113,7 +114,7 @@ fn new_disks_stand_in_for_lost_voters() {
     assert!(replaced(&[broker, one, two]).is_empty());
 }
 
-/// Without one of two voters there is no leader to fetch from, so it needs a log first. One of three can wait for a leader.
+/// One damaged voter of two is needed for the election. One of three truncates its log, and fetches the rest.
 #[test]
 fn a_damaged_voter_that_is_needed_keeps_its_log() {
     let folder = tempfile::tempdir().unwrap();
@@ -133,7 +134,7 @@ fn a_damaged_voter_that_is_needed_keeps_its_log() {
     assert!(cli::steps(&needed, "edit").iter().all(|step| step["action"]["edit"]["kind"] == "copy-log"), "{needed}");
     let three = input("RF-11-last-election-on-one-node/stopped-in-turn");
     let spare = compared(&[&damaged(&three.join("n1"), "spare"), &three.join("n2"), &three.join("n3")]);
-    assert_eq!(start_order(&spare), [vec![2, 3], vec![1]], "{spare}");
+    assert!(cli::steps(&spare, "edit").is_empty() && spare["plan"]["safety"] == "safe", "{spare}");
     assert!([needed, spare].iter().all(|cluster| cli::steps(cluster, "backup").len() == 1));
 }
 
@@ -150,11 +151,9 @@ fn what_is_offline_at_the_end_is_in_the_first_line() {
     assert!(!first("controller-3001").contains("partition"), "{}", first("controller-3001"));
 }
 
-/// Kafka 4.3.1 has 13 segments and snapshots there that it was about to delete, and 4.4.0 has none.
+/// The log of Kafka 4.3.1 begins at 6488, but the files before that were only renamed to `*.deleted`.
 #[test]
 fn deleted_files_that_are_still_there_can_be_read() {
-    let all = |sample: &str| kraftlens(["info", arg(&samples().join(sample)), "-v"]).out;
-    let advice = " .deleted ";
-    assert!(all("kafka-4.3.1-dynamic/controller-3001").contains(advice));
-    assert!(!all("kafka-4.4.0-dynamic/controller-3001").contains(advice));
+    let text = kraftlens(["info", "-v", arg(&samples().join("kafka-4.3.1-dynamic/controller-3001"))]).out;
+    assert!(has_facts(&text, &["--at takes", "offset 0", "offset 9016"]), "{text}");
 }

@@ -31,8 +31,9 @@ fn log_directories_are_judged_as_people_would() {
 #[test]
 fn a_directory_of_other_things_is_no_log_directory() {
     let folder = tempfile::tempdir().unwrap();
-    for name in ["lost+found", "photos"] {
+    // The first is a new disk that waits to be formatted.
+    for (name, status) in [("lost+found", 1), ("photos", 2)] {
         std::fs::create_dir(folder.path().join(name)).unwrap();
-        assert_eq!(kraftlens(["verify", arg(folder.path())]).status, 2, "{name}");
+        assert_eq!(kraftlens(["verify", arg(folder.path())]).status, status, "{name}");
     }
 }

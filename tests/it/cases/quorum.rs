@@ -115,7 +115,8 @@ fn br_32_a_static_quorum() {
     let case = Case::open("BR-32-static-or-dynamic-quorum/static/data");
     case.is_clean();
     assert_eq!(case.field("/quorum/kraft.version", "level"), 0, "{}", case.says("kraft.version"));
-    case.has("/quorum/voters", &[], "no voters in the log");
+    assert!(case.state.image().quorum().voters().is_none(), "{}", case.says("no voters in the log"));
+    case.has("/quorum/voters", &["1", "2", "3"], "static voters");
     let state = case.fields("/files/quorum-state");
     assert_eq!(state["dataVersion"], 0, "{}", case.says("quorum-state"));
     assert_eq!(state["currentVoters"], json!([1, 2, 3]), "{}", case.says("voters by quorum-state"));

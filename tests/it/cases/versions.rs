@@ -20,8 +20,8 @@ fn br_19_a_record_version_ahead_of_the_level() {
     let words = ["PartitionRecord", "version 2", "20", "23", "4.0-IV1"];
     assert!(has_all(&ahead.summary, &words), "{}", case.says("version, level, and the level it needs"));
     level_is_20_since_1609(&case);
-    case.info_finds(&["version-ahead-of-level"]);
-    case.info_shows(&["3.8-IV0 (20)"]);
+    case.info_finds(&["elr-without-feature", "version-ahead-of-level"]);
+    case.info_shows_error(&["3.8-IV0 (20)"]);
 }
 
 fn level_is_20_since_1609(case: &Case) {
@@ -49,6 +49,10 @@ fn br_29_the_state_is_that_of_the_checkpoint() {
         case.has_topics(&["orders"]);
         assert_eq!(case.state.image().provenance().offset.0, 89, "{}", case.says("as of"));
         case.info_finds(codes);
-        case.info_shows(if codes.is_empty() { &["offset 89"] } else { &["offset 89", "controllers 1, 2 and 3"] });
+        case.info_shows(if codes.is_empty() {
+            &["offset 89"]
+        } else {
+            &["offset 89", "controller 1", "controller 2", "controller 3"]
+        });
     }
 }

@@ -98,8 +98,8 @@ fn an_archive_of_a_sample_answers_as_the_folder() {
             assert!(ask(archive) == expected, "{}", what());
         }
         let folder = path(FOLDER);
-        let same = answer(&["diff", arg(&folder), arg(&folder)], FOLDER);
-        let with = answer(&["diff", arg(&folder), arg(&path(archive))], archive);
+        let same = answer(&["diff", arg(&sample), arg(&folder)], FOLDER);
+        let with = answer(&["diff", arg(&sample), arg(&path(archive))], archive);
         assert!(with == same, "{archive} of {}: {with:?}", sample.display());
     }
 }

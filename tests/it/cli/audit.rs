@@ -205,17 +205,17 @@ fn damage_of_the_newest_checkpoint_is_told_though_the_log_leads_there_without_it
 fn what_may_be_older_than_the_log_is_a_remark() {
     let begins_late = project().join("tests/cases/BR-08-log-starts-above-zero/a");
     let cluster = cluster_of(&["audit", arg(&begins_late)]);
-    let [missing, note] = items(&cluster["problems"]) else { panic!("{cluster}") };
     assert_eq!(codes(&cluster), ["state-before-unknown"]);
-    assert_eq!(missing["symptoms"][0]["code"], "unknown-topic");
-    assert!(note["problem"]["code"] == "unregistered-broker" && note["problem"]["severity"] == "info", "{note}");
+    let symptoms = items(&cluster["problems"][0]["symptoms"]).iter();
+    let symptoms: Vec<_> = symptoms.map(|symptom| format!("{} {}", symptom["code"], symptom["severity"])).collect();
+    assert_eq!(symptoms, [r#""unknown-topic" "warning""#, r#""unregistered-broker" "info""#]);
     assert!(!cluster.to_string().contains("reassign"), "{cluster}");
 }
 
 #[test]
 fn a_log_without_a_record_is_a_remark_and_has_no_time() {
     let folder = tempfile::tempdir().unwrap();
-    std::fs::write(folder.path().join("00000000000000000000.log"), "").unwrap();
+    super::segment(&folder.path().join("__cluster_metadata-0"), &[]);
     for command in ["audit", "verify"] {
         let ran = kraftlens([command, arg(folder.path()), "-v"]);
         assert_eq!(ran.status, 0, "{}", ran.out);

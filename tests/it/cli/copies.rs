@@ -191,15 +191,17 @@ fn relative_times_count_from_the_copy_that_is_read() {
     }
 }
 
+/// NB-11, in a directory whose name needs quotes.
 #[test]
-fn the_log_directory_to_keep_is_named_when_it_needs_quotes_too() {
-    for (name, quote) in [("plain", ""), ("with space", "'")] {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join(name);
-        copy(&case("NB-11-two-metadata-folders-in-one-node"), &path);
-        let page = kraftlens(["compare", arg(&path)]).out;
-        assert!(page.contains(&format!(" {quote}{}/node-1/disk-b{quote}\n", path.display())), "{page}");
-    }
+fn the_older_of_two_metadata_directories_is_moved_away() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("with space");
+    copy(&case("NB-11-two-metadata-folders-in-one-node"), &path);
+    let (cluster, text) = (cluster_of(&["compare", arg(&path)]), kraftlens(["compare", arg(&path)]).out);
+    let older = path.join("node-1/disk-a/__cluster_metadata-0");
+    assert_eq!(steps(&cluster, "edit")[0]["action"]["edit"], json!({"kind": "move-away", "paths": [older]}));
+    assert!(text.contains(&format!(" '{}' ", older.display())), "{text}");
+    assert!(text.contains(&format!(" {}/node-1/disk-b\n", path.display())), "{text}");
 }
 
 const SEGMENT: &str = "__cluster_metadata-0/00000000000000000000.log";
@@ -252,7 +254,7 @@ fn a_backup_without_its_log_is_not_good() {
     std::fs::remove_dir_all(node.join("__cluster_metadata-0")).unwrap();
     assert_eq!(verified(), [1, 1]);
     std::fs::write(node.join("meta.properties"), "version=0\nbroker.id=7\n").unwrap();
-    assert_eq!(verified()[0], 0, "a broker in ZooKeeper mode");
+    assert_eq!(verified()[1], 0, "a broker in ZooKeeper mode");
 }
 
 #[test]
@@ -276,5 +278,5 @@ fn a_disk_in_the_wrong_machine_is_not_absent() {
     std::fs::remove_dir_all(wiped.join("__cluster_metadata-0")).unwrap();
     let absent = |nodes: &[&str]| cluster_of(&[&["compare"], nodes].concat())["absentVoters"].take();
     assert_eq!(absent(&[arg(&wiped), arg(&five), arg(&six)]), json!([]));
-    assert_eq!(absent(&[arg(&wiped), arg(&five)]), json!([5]));
+    assert_eq!(absent(&[arg(&wiped), arg(&five)]), json!([6]), "the machine that was not looked at");
 }

@@ -48,7 +48,7 @@ fn copies_are_grouped_by_their_records() {
         ),
         ("RF-14-node-formatted-anew", &[("january", 1, false), ("march", 2, false)]),
         ("RF-12-old-copy-beside-its-successors/one-left-behind", &[("n1", 3, false)]),
-        ("BR-17-two-histories", &[("controller-2", 3, true)]),
+        ("BR-17-two-histories", &[("controller-2", 2, true), ("one-log", 1, false)]),
     ] {
         let (answer, text) = (json_of(&["info", arg(&case(name))]), kraftlens(["info", arg(&case(name))]).out);
         let mut found = Vec::new();

@@ -143,7 +143,7 @@ fn what_a_user_may_not_read_is_nothing_to_kafka() {
         assert!(all.contains("permission denied"), "{command:?}: {all}");
     }
     let info = joined(&bound(&["info", "-v", arg(&node)]).out);
-    for told in ["permission denied for meta.properties", "quorum-state is not read"] {
+    for told in ["meta.properties is not read: permission denied", "quorum-state is not read"] {
         assert!(info.contains(told), "{told}: {info}");
     }
 }

@@ -22,7 +22,7 @@ fn what_blocks_a_start_comes_first_with_its_repair() {
         ("checkpoint-cut", "no-footer", SNAPSHOT, "loads-partial-snapshot", Some(LOG)),
         // IllegalArgumentException: Split operation is only permitted for segments with overflow.
         ("segment-named-too-high", "name-mismatch", "10.log", "refuses", Some("00000000000000000008.log")),
-        ("checkpoint-of-later-epoch", "snapshot-ahead", later, "drops-log", Some(later)),
+        ("checkpoint-of-later-epoch", "snapshot-ahead", later, "drops-log", None),
         ("quorum-state-empty", "bad-side-file", "quorum-state", "refuses", Some("quorum-state")),
         ("epochs-short", "bad-side-file", "leader-epoch-checkpoint", "refuses", Some("leader-epoch-checkpoint")),
         ("topic-id-empty", "bad-side-file", "partition.metadata", "refuses", Some("partition.metadata")),
@@ -44,7 +44,9 @@ fn what_blocks_a_start_comes_first_with_its_repair() {
             let [step] = steps(&cluster, if moved.is_some() { "edit" } else { "fix" })[..] else { panic!("{cluster}") };
             assert!(shows(&text, &step["text"]), "{text}");
             let Some(moved) = moved else {
-                assert!(has_facts(&text, &[file, "node.id"]), "{text}");
+                // Only the operator knows whether the snapshot came from a leader, or which id the node had.
+                let advice = if file == later { ["--at 23", "move"] } else { [file, "node.id"] };
+                assert!(has_facts(step["text"].as_str().unwrap(), &advice), "{step}");
                 continue;
             };
             let edit = &step["action"]["edit"];

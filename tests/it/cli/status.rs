@@ -149,7 +149,7 @@ fn a_copy_that_cannot_be_read_does_not_hide_the_others() {
 #[test]
 fn a_folder_without_a_record_is_empty_not_healthy() {
     let temp = tempfile::tempdir().unwrap();
-    fs::write(temp.path().join("00000000000000000000.log"), []).unwrap();
+    segment(&temp.path().join("__cluster_metadata-0"), &[]);
     let ran = kraftlens(["info", arg(temp.path())]);
     let copy = cluster_of(&["info", arg(temp.path())]);
     assert_eq!(copy["situation"], "awaiting-leader");
@@ -162,7 +162,7 @@ fn a_folder_without_a_record_is_empty_not_healthy() {
 fn the_furthest_copy_is_told_with_control_records() {
     let cluster = cluster_of(&["info", arg(&samples().join("kafka-3.9.2-static"))]);
     let best = &cluster["nodes"][cluster["best"].as_u64().unwrap() as usize];
-    assert!(best["nodeId"] == 3001 && best["epoch"] == 3, "{best}");
+    assert!(best["nodeId"] == 3001 && best["logEnd"] == 280, "{best}");
 }
 
 #[test]

@@ -29,8 +29,8 @@ fn damage_is_reported_with_its_place_and_its_cost() {
 fn intact_files_pass_together_and_alone() {
     let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let snapshot = node.join("__cluster_metadata-0/00000000000000000158-0000000001.checkpoint");
-    // One segment and two snapshots. The newer one has 5677 bytes.
-    for (path, checked) in [(node, &["checked", "3 files"][..]), (snapshot, &["1 file", "5.5 KiB", "3 batches"])] {
+    // One segment and three snapshots. The newest one has 5677 bytes.
+    for (path, checked) in [(node, &["checked", "4 files"][..]), (snapshot, &["1 file", "5.5 KiB", "3 batches"])] {
         let ran = kraftlens(["verify", arg(&path)]);
         assert_eq!((ran.status, ran.err.as_str()), (0, ""), "{}", ran.out);
         assert!(has_facts(&ran.out, checked), "{}", ran.out);
