@@ -43,6 +43,17 @@ const COMMANDS: &[&[&str]] = &[
     &["diff", "PATH", "PATH"],
 ];
 
+/// For the busy cluster, whose cost is in its log.
+const BUSY_COMMANDS: &[&[&str]] = &[
+    &["info", "PATH"],
+    &["audit", "PATH"],
+    &["verify", "PATH"],
+    &["history", "PATH"],
+    &["history", "PATH", "topic:topic-00007"],
+    &["cat", "PATH", "/image/provenance", "--at", "last-healthy"],
+    &["info", "PATH", "--at", "last-healthy"],
+];
+
 fn main() -> ExitCode {
     let folder = tempfile::tempdir().unwrap();
     let arguments: Vec<String> = std::env::args().skip(1).filter(|word| word != "--bench").collect();
@@ -98,6 +109,12 @@ fn main() -> ExitCode {
         let path = if topics == TOPICS { snapshot.clone() } else { write_snapshot(&directory, topics, with_kafka) };
         let each = median(OURS, &path, READ) * 1e9 / f64::from(topics * PARTITIONS);
         println!("{} partitions: {each:.0} ns each", topics * PARTITIONS);
+    }
+    let busy = folder.path().join("busy/__cluster_metadata-0");
+    large::busy::write(&busy);
+    for command in BUSY_COMMANDS {
+        let (read, ours) = (median(OURS, &busy, READ), median(OURS, &busy, command));
+        println!("busy cluster: {:50} {ours:.2} s, {:.1} reads", command.join(" "), ours / read);
     }
     let small = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots/kafka-4.4.0-dynamic/controller-3001");
     println!("info of a small directory: {:.1} ms", median(OURS, &small, &["info", "PATH"]) * 1e3);

@@ -3,6 +3,7 @@
 //! Texts in it are raw; [`Page::lines`] escapes them.
 
 mod change;
+mod details;
 mod inventory;
 mod nodes;
 mod plan;
@@ -11,6 +12,7 @@ mod summary;
 mod wrap;
 
 pub use change::{WHO, action_words, event_summary, event_tone, field_rows, mark};
+pub use details::{details, stopped_cluster_note};
 pub use nodes::agreement;
 pub use plan::{fix_rows, loss_rows, step_rows};
 pub use problem::{about, consequences, test_for};

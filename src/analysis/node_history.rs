@@ -26,6 +26,12 @@ pub struct Since {
 
 impl From<Origin> for Since {
     fn from(origin: Origin) -> Self {
+        Self::from(&origin)
+    }
+}
+
+impl From<&Origin> for Since {
+    fn from(origin: &Origin) -> Self {
         Self { offset: origin.offset, time: origin.time, is_exact: !origin.in_checkpoint }
     }
 }
@@ -76,7 +82,7 @@ impl NodeHistory {
     /// again, the history begins where the image does.
     pub fn read(image: &Image) -> Self {
         let own = image.log();
-        let earlier = (!own.is_earliest()).then(|| own.again(Some(image.provenance().offset), Base::Earliest));
+        let earlier = own.has_older_history().then(|| own.again(Some(image.provenance().offset), Base::History));
         let log = earlier.and_then(Result::ok).map_or_else(|| Arc::clone(own), Arc::new);
         let mut history = Self {
             log: Arc::clone(&log),

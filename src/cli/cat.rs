@@ -5,19 +5,20 @@ use super::console::{Console, Tone};
 use super::nodes::{self, Here, JsonNodes, NodeFormat, NodeJson};
 use super::outcome::{Answer, Failure};
 use super::shell;
-use crate::model::Derived;
+use crate::model::{Derived, Id};
+use crate::page::details;
 use crate::tree::Node;
 use clap::Args;
 use std::path::PathBuf;
 
-/// Show entries of the tree, and the record that last changed them
+/// Show an object: a topic with its configs, partitions, ACLs and last changes
 ///
 /// Paths may contain the wildcards ? * and {a,b}; quote them for your shell. A name in double quotes is literal, with
 /// the escapes \" \\ and \n.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  kraftlens cat /var/lib/kafka controller:3001 partition:orders-3
+  kraftlens cat /var/lib/kafka topic:orders partition:orders-3
   kraftlens cat /var/lib/kafka '/image/topics/byName/orders/*'
   kraftlens cat /var/lib/kafka '/image/cluster/brokers/*' -o jsonl")]
 pub(crate) struct CatArgs {
@@ -27,6 +28,10 @@ pub(crate) struct CatArgs {
     /// An object (topic:orders) or a path (/image/topics/byName/orders)
     #[arg(required = true, value_name = "ENTRY")]
     nodes: Vec<String>,
+
+    /// Also show empty and derived fields, and the position of the record
+    #[arg(short, long)]
+    verbose: bool,
 
     /// Print what kafka-metadata-shell 4.3.1 prints, byte for byte
     #[arg(long, conflicts_with = "format")]
@@ -50,7 +55,7 @@ pub(crate) fn run(args: &CatArgs, common: &Common, console: &mut Console<'_>) ->
 /// Returns true if part of the request failed; the error is already on stderr.
 pub(crate) fn show(args: &CatArgs, here: Here<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     let tree = here.tree;
-    let derived = Derived::of(tree.state());
+    let derived = Derived::of(tree.state()).with_history();
     let (found, mut failed) = here.resolve(&args.nodes, console);
     let nodes = found.into_iter().flat_map(|(_, nodes)| nodes);
     match args.format {
@@ -67,12 +72,14 @@ pub(crate) fn show(args: &CatArgs, here: Here<'_>, console: &mut Console<'_>) ->
                     writeln!(console.out)?;
                 }
                 writeln!(console.out, "{}", console.paint.text(Tone::Heading, &path))?;
-                if let Some((tone, note)) = nodes::note(&tree, &node) {
+                // The fields of topics and nodes say more than their note.
+                let is_described = matches!(node.object(), Some(Id::Topic(_) | Id::Broker(_) | Id::Controller(_)));
+                if let Some((tone, note)) = nodes::note(&tree, &node).filter(|_| !is_described) {
                     let why = tree.why_offline(&node).map_or_else(String::new, |why| format!(": {why}"));
                     let note = format!("{}{why}", crate::text::escape(&note));
                     writeln!(console.out, "  {}", console.paint.text(tone, note))?;
                 }
-                nodes::write_fields(&tree.fields(&node, &derived), 2, console.paint, console.out)?;
+                console.show(&details(&tree, &node, &derived, args.verbose))?;
             }
         }
         NodeFormat::Json | NodeFormat::Jsonl => {

@@ -9,7 +9,7 @@ use crate::audit::Acls;
 use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::log::{Origin, ServerProperties};
 use crate::model::{Derived, Field, Kind, NoField, Query, Type, Value};
-use crate::page::{Page as Answered, Row as Line, wrapped};
+use crate::page::{Page as Answered, Row as Line, stopped_cluster_note, wrapped};
 use crate::table::{Filter, FilterError, Table, count, select, sort};
 use crate::text::{Escaped, Thousands, escape_sentence, listed};
 use crate::tree::Secrets;
@@ -141,24 +141,22 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
         _ => (common.read(&args.path)?, 0),
     };
     let state = common.keep(state);
-    let table = Table::from_derived(Derived::with_files(&state, &files), *kind, common.secrets() == Secrets::Revealed);
+    let derived = Derived::with_files(&state, &files).with_history();
+    let table = Table::from_derived(derived, *kind, common.secrets() == Secrets::Revealed);
     let rows = print(&table, query, &asked, args, console)?;
     if let (Query::Acls(resource, name), ListFormat::Text) = (query, args.format) {
         console.show(&who_may(&Acls::of(state.image()), *resource, name))?;
     }
     console.out.flush()?;
-    let brokers = state.image().cluster().brokers();
-    let is_down = !brokers.is_empty() && brokers.values().all(|broker| broker.fenced);
-    let asks_offline = args.filters.iter().any(|filter| filter.contains("offline"));
+    let shows_offline = args.format == ListFormat::Text || args.filters.iter().any(|filter| filter.contains("offline"));
     let note = match kind {
         Kind::Problem if unlisted > 0 => {
             format!("{} more problems with the same codes are not listed", Thousands(unlisted))
         }
-        Kind::Topic | Kind::Partition if is_down && asks_offline => {
-            "all brokers are down, as after a shutdown, so every partition is offline; --at last-healthy shows an \
-             earlier state"
-                .to_owned()
-        }
+        Kind::Topic | Kind::Partition | Kind::Broker if shows_offline => match stopped_cluster_note(state.image()) {
+            Some(note) => format!("{note}; --at last-healthy shows the state before"),
+            None => return Ok(Outcome::of(state.problems())),
+        },
         Kind::EffectiveConfig | Kind::ConfigDifference => match static_sources(table.derived(), &files) {
             Some(note) => note,
             None => return Ok(Outcome::of(state.problems())),
@@ -313,7 +311,7 @@ fn print(
     let columns: Vec<Column> = asked.columns.iter().map(|field| Column::from(*field)).collect();
     let shared = |field: &Field| (field.of_topic, field.of_snapshot);
     let runs: Vec<_> = asked.columns.chunk_by(|one, next| shared(one) == shared(next)).collect();
-    let of_snapshot = asked.columns.iter().any(|field| field.of_snapshot);
+    let of_snapshot = !table.derived().has_history() && asked.columns.iter().any(|field| field.of_snapshot);
     let write = |page: &mut Page<'_>| {
         let mut cursor = table.cursor();
         let (mut topic, mut origin) = (None, None);

@@ -1,13 +1,13 @@
 //! Code shared by `ls`, `cat`, `find` and `tree`: ENTRY arguments, formats, and nodes as JSON.
 
 use super::common::Common;
-use super::console::{Console, Paint, Tone};
+use super::console::{Console, Tone};
 use super::json::VERSION;
 use super::outcome::{Answer, Failure, Outcome, complain};
 use super::suggest::complain_of_missing;
 use crate::error::{Error, ErrorKind, Place};
-use crate::model::{Fields, Id, TextLine};
-use crate::text::{Escaped, PadRight, display_width, escape};
+use crate::model::{Fields, Id};
+use crate::text::Escaped;
 use crate::tree::{Node, Sign, Tree};
 use clap::ValueEnum;
 use serde::Serialize;
@@ -181,52 +181,6 @@ pub(crate) fn kafka_text(text: &str, console: &mut Console<'_>) -> io::Result<()
         writeln!(console.out, "{}", Escaped(line))?;
     }
     Ok(())
-}
-
-/// Writes one field per line, padding names so that the values in a block line up.
-pub(crate) fn write_fields(fields: &Fields, indent: usize, paint: Paint, out: &mut dyn Write) -> io::Result<()> {
-    let lines = fields.lines();
-    let mut widths = Vec::with_capacity(lines.len());
-    let mut rest = lines.as_slice();
-    while let Some(first) = rest.first() {
-        // A block is the run of lines at this depth or deeper. Only lines at this depth affect its width.
-        let same = rest.iter().position(|line| line.depth < first.depth).unwrap_or(rest.len());
-        let block = rest.get(..same).unwrap_or_default();
-        let width = width_of(block, first.depth);
-        let next = block.iter().position(|line| line.depth != first.depth).unwrap_or(same).max(1);
-        widths.extend(std::iter::repeat_n((first.depth, width), next));
-        rest = rest.get(next..).unwrap_or_default();
-    }
-    // The outermost block keeps the same width across nested blocks.
-    let outer = width_of(&lines, 0);
-    for (line, (depth, width)) in lines.iter().zip(widths) {
-        let width = if depth == 0 { outer } else { width };
-        let blanks = indent.saturating_add(depth.saturating_mul(2));
-        write!(out, "{:blanks$}", "")?;
-        if line.label.is_empty() {
-            writeln!(out, "{}", Escaped(&line.value))?;
-        } else if line.value.is_empty() {
-            writeln!(out, "{}", paint.text(Tone::Quiet, escape(&line.label)))?;
-        } else {
-            let label = escape(&line.label);
-            let padded = PadRight(&label, width).to_string();
-            writeln!(out, "{}  {}", paint.text(Tone::Quiet, padded), Escaped(&line.value))?;
-        }
-    }
-    Ok(())
-}
-
-/// The width of the widest label at `depth` that has a value. The limit fits all of Kafka's config keys. Longer,
-/// user-chosen names overflow instead of widening every line.
-fn width_of(lines: &[TextLine], depth: usize) -> usize {
-    const WIDEST: usize = 64;
-    lines
-        .iter()
-        .filter(|line| line.depth == depth && !line.value.is_empty())
-        .map(|line| display_width(&escape(&line.label)))
-        .filter(|width| *width <= WIDEST)
-        .max()
-        .unwrap_or(0)
 }
 
 /// The note next to a name in a listing: anything that needs attention, or a description of an ignored file or a

@@ -380,15 +380,12 @@ fn standing(broker: &Broker) -> &'static str {
 
 /// `retention.ms 604800000 (7 days) -> 86400000 (1 day)`.
 fn setting(key: &str, (old, new): (Option<String>, Option<String>)) -> String {
-    // Quotas are floats, so drop a trailing `.0`. Their keys have no dots, unlike those of configs.
-    let whole =
-        |value: String| value.strip_suffix(".0").filter(|_| !key.contains('.')).map(str::to_owned).unwrap_or(value);
     let value = |value: String| match in_unit(key, &value) {
         Some(readable) => format!("{value} ({readable})"),
         None if value.is_empty() => "\"\"".to_owned(),
         None => value,
     };
-    match (old.map(whole).map(value), new.map(whole).map(value)) {
+    match (old.map(value), new.map(value)) {
         (Some(old), Some(new)) if old == new => format!("{key} changed"),
         (Some(old), Some(new)) => format!("{key} {old} -> {new}"),
         (Some(old), None) => format!("{key} no longer set; it was {old}"),

@@ -85,7 +85,7 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
                 continue;
             }
             // What follows a failure is not shown before it.
-            (Kind::Broker { id, .. }, Some((brokers, _))) if !brokers.contains(id) => {
+            (Kind::Broker { .. }, _) => {
                 latest = None;
                 continue;
             }
@@ -113,10 +113,6 @@ pub(super) fn node(event: &ClusterEvent) -> Option<i32> {
 /// The members of a group, or the event itself.
 fn members(event: &ClusterEvent) -> &[ClusterEvent] {
     if event.kind == Kind::Group { &event.children } else { std::slice::from_ref(event) }
-}
-
-fn is_about(event: &ClusterEvent, id: i32) -> bool {
-    node(event) == Some(id) || (event.is_fold() && event.children.iter().rev().any(|child| is_about(child, id)))
 }
 
 /// Whether the same thing happened to the nodes of both events, close enough in time to share a line.
@@ -152,14 +148,15 @@ fn join(group: &mut ClusterEvent, event: ClusterEvent) {
 /// Folds the same step of several nodes: `brokers 1, 2 and 3 up`.
 fn fold_nodes(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     let mut folded: Vec<ClusterEvent> = Vec::new();
+    // For each node, the first line that comes after all of its events so far.
+    let mut earliest: HashMap<i32, usize> = HashMap::new();
     for event in events {
+        let after_own = node(&event).map_or(usize::MAX, |id| earliest.get(&id).copied().unwrap_or(0));
         let is_same = |earlier: &ClusterEvent| members(earlier).last().is_some_and(|last| is_same_step(last, &event));
-        let mut recent = folded.iter_mut().rev().take(LOOK_BACK);
-        let nearest = node(&event).and_then(|id| {
-            let earlier = recent.find(|earlier| is_same(earlier) || is_about(earlier, id))?;
-            (!is_about(earlier, id)).then_some(earlier)
-        });
-        match nearest {
+        let mut recent = folded.iter().enumerate().skip(after_own).rev().take(LOOK_BACK);
+        let line = recent.find(|(_, earlier)| is_same(earlier)).map_or(folded.len(), |(line, _)| line);
+        earliest.extend([&event].into_iter().chain(&event.children).filter_map(node).map(|id| (id, line + 1)));
+        match folded.get_mut(line) {
             Some(group) => join(group, event),
             None => folded.push(event),
         }

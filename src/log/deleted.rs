@@ -93,6 +93,11 @@ impl Log {
         self.passed_over.iter().any(|file| is_deleted(&file.path))
     }
 
+    /// Whether [`Base::History`] may begin earlier than this log does.
+    pub fn has_older_history(&self) -> bool {
+        !self.is_earliest() || (self.apply_from.0 > 0 && self.has_unread_deleted_files())
+    }
+
     /// Says that `*.deleted` files were read, if any were.
     pub fn deleted_files_note(&self) -> Option<String> {
         let count = self.files.iter().filter(|file| is_deleted(file.path())).count();

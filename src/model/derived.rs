@@ -1,9 +1,13 @@
 //! Values derived from a whole state, computed once on first use.
 
-use super::{Id, Kind, Object, Part};
-use crate::analysis::{Agreement, BrokerConfigs, ControllerLife, MinIsr, NodeHistory};
+use super::{Id, Kind, Object, Part, compare};
+use crate::analysis::{Agreement, BrokerConfigs, ControllerLife, MinIsr, NodeHistory, Since};
+use crate::ids::Uuid;
 use crate::image::State;
-use crate::log::ServerProperties;
+use crate::kafka::codes::{AclPatternType, AclResourceType};
+use crate::log::{Base, ServerProperties};
+use crate::record::MetadataRecord;
+use crate::source::RecordRef;
 use std::collections::{HashMap, HashSet};
 use std::sync::OnceLock;
 
@@ -18,6 +22,10 @@ pub struct Derived<'a> {
     configs: OnceLock<BrokerConfigs<'a>>,
     history: OnceLock<NodeHistory>,
     controllers: OnceLock<HashMap<i32, ControllerLife>>,
+    /// The same state, replayed from the oldest files. `None` if that is not wanted or would add nothing.
+    replayed: Option<OnceLock<Option<State>>>,
+    /// The ACLs on topics by resource name, each with whether the name is a prefix.
+    topic_acls: OnceLock<HashMap<String, Vec<(Uuid, bool)>>>,
 }
 
 /// A broker's leader and replica counts.
@@ -43,7 +51,67 @@ impl<'a> Derived<'a> {
             configs: OnceLock::new(),
             history: OnceLock::new(),
             controllers: OnceLock::new(),
+            replayed: None,
+            topic_acls: OnceLock::new(),
         }
+    }
+
+    /// Looks for the real time of what only the snapshot has. This costs one more read of the log when first needed.
+    #[must_use]
+    pub fn with_history(self) -> Self {
+        Self { replayed: self.state.image().log().has_older_history().then(OnceLock::new), ..self }
+    }
+
+    /// Whether two objects in one snapshot can have different times.
+    pub fn has_history(&self) -> bool {
+        self.replayed.is_some()
+    }
+
+    /// When the record was written that `pick` chooses among those of an object. A snapshot gives only an upper bound.
+    pub fn since(&self, object: &Object<'a>, pick: fn(&Object<'_>) -> Option<RecordRef>) -> Option<Since> {
+        let written = |object: &Object<'_>| match pick(object)? {
+            // This origin is cached.
+            at if Some(at) == object.set_by() => object.origin().map(Since::from),
+            at => object.log().origin(at).as_ref().map(Since::from),
+        };
+        let own = written(object)?;
+        let Some(replayed) = self.replayed.as_ref().filter(|_| !own.is_exact) else { return Some(own) };
+        let replayed = replayed.get_or_init(|| {
+            let image = self.state.image();
+            Some(State::read(image.log().again(Some(image.provenance().offset), Base::History).ok()?.into()))
+        });
+        // If the log does not lead to what the snapshot has, its times say nothing about this object.
+        let is_same = |other: &Object<'_>| match object.partition().zip(other.partition()) {
+            Some((a, b)) => (a.leader(), a.partition_epoch()) == (b.leader(), b.partition_epoch()),
+            None => compare(object.id().kind(), Some(object), Some(other)).is_empty(),
+        };
+        let same = replayed.as_ref().and_then(|state| Object::of(state, object.id().clone())).filter(is_same);
+        Some(same.as_ref().and_then(written).unwrap_or(own))
+    }
+
+    /// The ACLs that apply to a topic by its name, a prefix of it, or `*`.
+    // Kafka: StandardAuthorizerData.checkSection.
+    pub fn acls_of_topic(&self, topic: &str) -> Vec<Uuid> {
+        let by_name = self.topic_acls.get_or_init(|| {
+            let (image, mut by_name) = (self.state.image(), HashMap::<_, Vec<_>>::new());
+            for (_, at) in image.acls().iter() {
+                if let Some(MetadataRecord::AccessControlEntry(acl)) = image.records().read(at)
+                    && AclResourceType(acl.resource_type) == AclResourceType::TOPIC
+                {
+                    let is_prefix = AclPatternType(acl.pattern_type) == AclPatternType::PREFIXED;
+                    by_name.entry(acl.resource_name.to_str().into_owned()).or_default().push((acl.id, is_prefix));
+                }
+            }
+            by_name
+        });
+        let literal = [topic, "*"].map(|name| (name, false));
+        // Kafka allows 249 characters in a topic name.
+        let prefixes = (0..=topic.len().min(249)).rev().filter_map(|end| Some((topic.get(..end)?, true)));
+        let acls = |(name, as_prefix): (&str, bool)| {
+            let named = by_name.get(name).into_iter().flatten();
+            named.filter(move |(_, is_prefix)| *is_prefix == as_prefix).map(|(id, _)| *id)
+        };
+        literal.into_iter().chain(prefixes).flat_map(acls).collect()
     }
 
     /// The ids of all objects of a kind, in order.

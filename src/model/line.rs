@@ -107,7 +107,8 @@ impl Sink for Line<'_> {
                 Some(name) if !exact => out.add(name),
                 _ => quoted(form, out, |out| out.id(*id)),
             },
-            Value::Null | Value::Time(_) => nothing(form, out),
+            Value::Before(time) if time.0 >= 0 && !exact => out.add("before ").time(*time),
+            Value::Null | Value::Time(_) | Value::Before(_) => nothing(form, out),
             _ if form == Form::Json => {
                 self.json(value);
                 &mut *self.out
@@ -115,6 +116,10 @@ impl Sink for Line<'_> {
             Value::Count(number) => out.add(&Thousands(*number).to_string()),
             Value::Size(bytes) if form == Form::Cell => out.add(&format!("{:#}", ByteSize(*bytes))),
             Value::Size(bytes) => out.add(&ByteSize(*bytes).to_string()),
+            // Quotas are doubles, but people set whole numbers.
+            Value::Real(number) if number.fract() == 0.0 && number.abs() < 1e15 && !exact => {
+                out.add(&number.to_string())
+            }
             Value::Real(number) => out.add(&JavaDouble(*number).to_string()),
             Value::Range(min, max) => out.add(&version_range(*min, *max)),
             Value::Endpoint(host, port, protocol) => {

@@ -4,6 +4,7 @@
 //! comparing, sorting and showing a single object.
 
 use super::line::{Form, Line};
+use crate::analysis::Since;
 use crate::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
 use crate::kafka::{codes, secrets};
 use crate::record::{Array, Text};
@@ -25,6 +26,8 @@ pub enum Value {
     Real(f64),
     /// Milliseconds since 1970. Negative means no time.
     Time(Timestamp),
+    /// At or before this time, which is that of a snapshot. JSON and CSV have null, so that no script takes it for exact.
+    Before(Timestamp),
     Uuid(Uuid),
     /// A log directory id. Some ids are reserved (`DirectoryId`).
     Directory(Uuid),
@@ -302,6 +305,12 @@ impl Sink for Keep {
     }
 }
 
+impl Put for Since {
+    fn put(self, to: &mut dyn Sink) {
+        to.scalar(&if self.is_exact { Value::Time(self.time) } else { Value::Before(self.time) });
+    }
+}
+
 impl Value {
     /// Formats the value on one line, unescaped and with secrets masked.
     pub fn inline(&self) -> String {
@@ -363,7 +372,7 @@ impl PartialEq for Value {
             (Self::Int(a), Self::Int(b)) => a == b,
             (Self::Count(a), Self::Count(b)) | (Self::Size(a), Self::Size(b)) => a == b,
             (Self::Real(a), Self::Real(b)) => a.to_bits() == b.to_bits() || (a.is_nan() && b.is_nan()),
-            (Self::Time(a), Self::Time(b)) => a == b,
+            (Self::Time(a), Self::Time(b)) | (Self::Before(a), Self::Before(b)) => a == b,
             (Self::Uuid(a), Self::Uuid(b)) | (Self::Directory(a), Self::Directory(b)) => a == b,
             (Self::Range(a, b), Self::Range(c, d)) => (a, b) == (c, d),
             (Self::Endpoint(a, b, c), Self::Endpoint(d, e, f)) => (a, b, c) == (d, e, f),
@@ -506,7 +515,7 @@ impl Serialize for Value {
             // NaN and infinities have no JSON number; Kafka writes their Java text.
             Self::Real(value) => serializer.collect_str(&JavaDouble(*value)),
             Self::Time(time) if time.0 >= 0 => serializer.collect_str(&Rfc3339(*time)),
-            Self::Null | Self::Time(_) => serializer.serialize_unit(),
+            Self::Null | Self::Time(_) | Self::Before(_) => serializer.serialize_unit(),
             Self::Uuid(id) | Self::Directory(id) => id.serialize(serializer),
             Self::Range(min, max) => {
                 let mut map = serializer.serialize_map(Some(2))?;

@@ -122,7 +122,7 @@ fn sorted<K: Copy + Default + Ord + Send + Sync>(
 fn number(value: &Value) -> Option<i64> {
     match value {
         Value::Bool(yes) => Some((*yes).into()),
-        Value::Time(time) => Some(time.0),
+        Value::Time(time) | Value::Before(time) => Some(time.0),
         value => value.number(),
     }
 }

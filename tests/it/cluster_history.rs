@@ -193,6 +193,13 @@ fn the_events_of_one_node_keep_their_order_within_a_second() {
     assert_eq!(last, ["controller-decommissioned", "controller-returned", "controller-decommissioned"]);
 }
 
+/// A broker that leads nothing stops with a single record, like one that crashes.
+#[test]
+fn the_files_of_a_node_tell_its_clean_stop_from_a_crash() {
+    let case = crate::support::project().join("tests/cases/RF-22-shutdown-that-did-not-finish/clean-without-topics");
+    assert_eq!(read(&case).events.last().unwrap().name(), "broker-stopped");
+}
+
 #[test]
 fn a_controller_has_a_whole_life() {
     let unregister = |id: i32| record("UnregisterControllerRecord", 0).set("ControllerId", id);
@@ -262,6 +269,20 @@ fn a_selection_keeps_the_causes_of_what_it_selects() {
     assert_eq!(select(&["--only", "broker:3"]), json!([["broker-down", 1]]));
     assert_eq!(select(&["--ignore", "topic:u"]), json!([["broker-down", 1], ["broker-down", 0]]));
     assert_eq!(kraftlens(["history", arg(script.path()), "--only", "topic:v"]).status, 2);
+}
+
+#[test]
+fn csv_has_the_rows_of_json() {
+    let demo = samples().join("demo/controller-3001");
+    for (args, first) in [(&[][..], "time"), (&["--intervals"], "start"), (&["topic:invoices"], "time")] {
+        let csv = kraftlens([&["history", arg(&demo), "-o", "csv"], args].concat()).out;
+        let header: Vec<&str> = csv.lines().next().unwrap().split(',').collect();
+        let json = rows(&demo, args, &header);
+        let times = json.as_array().unwrap().iter().map(|row| row[0].as_str().unwrap_or_default());
+        assert!(csv.lines().map(|line| line.split(',').next().unwrap()).eq([first].into_iter().chain(times)));
+        let is_filled = |column: usize| json.as_array().unwrap().iter().any(|row| !row[column].is_null());
+        assert!((0..header.len()).all(is_filled), "{header:?}");
+    }
 }
 
 #[test]

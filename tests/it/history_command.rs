@@ -165,7 +165,7 @@ fn what_did_not_apply_is_told_of() {
     let fence = |id: i32| record("FenceBrokerRecord", 0).set("Id", id).set("Epoch", 7i64);
     segment(folder.path(), &[fence(5)]);
     let ran = kraftlens(["history", arg(folder.path()), "broker:5", "--format", "jsonl"]);
-    assert_eq!(ran.status, 1, "{}", ran.err);
+    assert_eq!(ran.status, 0, "{}", ran.err);
     let event: Value = serde_json::from_str(ran.out.trim()).unwrap();
     assert_eq!(event["event"], "refused");
     let note = event["note"].as_str().unwrap();

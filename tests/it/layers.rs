@@ -13,7 +13,7 @@ const ROWS: &[&[&str]] = &[
     &["kafka"],
     &["image"],
     &["analysis", "model"],
-    &["diff", "verify", "history", "activity", "preflight", "impact", "audit", "log_dirs"],
+    &["diff", "verify", "activity", "history", "preflight", "impact", "audit", "log_dirs"],
     &["tree", "table", "record_text"],
     &["evidence", "predict", "diagnosis", "plan"],
     &["page"],

@@ -21,6 +21,7 @@ mod compare;
 mod demo;
 #[cfg(feature = "cli")]
 mod demo_sample;
+mod details;
 mod diagnosis;
 mod diff;
 mod every_kind;

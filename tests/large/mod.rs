@@ -1,5 +1,8 @@
 //! A snapshot of many partitions, the same bytes each time: for benches and for what memory they take.
 
+#[allow(dead_code, reason = "only benchmarks take it")]
+pub(crate) mod busy;
+
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::log::writer::{BatchWriter, CheckpointWriter, checkpoint_name, segment_name};
 use kraftlens::record::{Owned, record};

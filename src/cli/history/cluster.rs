@@ -27,11 +27,11 @@ pub(super) fn run(args: &HistoryArgs, options: HistoryOptions, common: &Common, 
     let intervals = || history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
     match args.format {
         Format::Text => console.show(&page(args, &log, &history))?,
-        Format::Jsonl if args.intervals => {
+        Format::Csv | Format::Jsonl if args.intervals => {
             let mut writer = RowWriter::begin(args.format, &log, IntervalRow::COLUMNS, console.out)?;
             intervals().try_for_each(|row| writer.write(&row, console.out))?;
         }
-        Format::Json | Format::Jsonl => {
+        Format::Csv | Format::Json | Format::Jsonl => {
             let mut writer = RowWriter::begin(args.format, &log, EventRow::COLUMNS, console.out)?;
             event_rows(&history.events, &mut 0).iter().try_for_each(|row| writer.write(row, console.out))?;
             writer.end(intervals(), console.out)?;

@@ -29,7 +29,7 @@ use std::path::PathBuf;
 #[command(after_help = "\
 Examples:
   kraftlens history /var/lib/kafka --from yesterday
-  kraftlens history /var/lib/kafka --only acls,scram -o jsonl
+  kraftlens history /var/lib/kafka --only acls,scram -o csv
   kraftlens history /var/lib/kafka --intervals --only topic:orders
   kraftlens history /var/lib/kafka partition:orders-3 --from last-healthy")]
 pub(crate) struct HistoryArgs {
@@ -71,6 +71,8 @@ pub(crate) struct HistoryArgs {
 enum Format {
     /// Readable text; the layout may change
     Text,
+    /// Comma-separated, for spreadsheets
+    Csv,
     /// One JSON document: {"version": 2, "events": [...], "intervals": [...]}
     Json,
     /// One JSON object per event or interval

@@ -2,6 +2,7 @@
 
 use super::Format;
 use crate::cli::json::{ChangedField, Origin, Stream, changed_fields, line};
+use crate::cli::sheet::Csv;
 use crate::history::{ClusterEvent, ClusterEventKind, Event, EventKind, Interval, IntervalKind};
 use crate::ids::{Epoch, Offset, Timestamp};
 use crate::log::Log;
@@ -256,12 +257,20 @@ impl<'a> ChangeRow<'a> {
 pub(super) enum RowWriter {
     Document(Stream),
     Lines,
+    Csv(Csv),
 }
 
 impl RowWriter {
-    pub(super) fn begin(format: Format, log: &Log, _columns: &[&str], out: &mut dyn Write) -> io::Result<Self> {
-        if format != Format::Json {
-            return Ok(Self::Lines);
+    pub(super) fn begin(
+        format: Format,
+        log: &Log,
+        columns: &'static [&'static str],
+        out: &mut dyn Write,
+    ) -> io::Result<Self> {
+        match format {
+            Format::Csv => return Csv::new(columns, out).map(Self::Csv),
+            Format::Text | Format::Jsonl => return Ok(Self::Lines),
+            Format::Json => {}
         }
         let snapshot = log.checkpoint().map(|file| Snapshot {
             path: file.path().to_string_lossy().into_owned(),
@@ -277,6 +286,7 @@ impl RowWriter {
         match self {
             Self::Document(stream) => stream.item(row, out),
             Self::Lines => line(row, out),
+            Self::Csv(csv) => csv.row(row, out),
         }
     }
 
@@ -284,7 +294,7 @@ impl RowWriter {
     pub(super) fn end(self, intervals: impl Iterator<Item = IntervalRow>, out: &mut dyn Write) -> io::Result<()> {
         match self {
             Self::Document(stream) => stream.end(&Tail { intervals: intervals.collect() }, out),
-            Self::Lines => Ok(()),
+            Self::Lines | Self::Csv(_) => Ok(()),
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The events and intervals of brokers, controllers and the quorum.
 
 use super::Recorder;
+use crate::activity::has_clean_shutdown_file;
 use crate::analysis::RangeForm;
 use crate::history::{
     BrokerChange, BrokerState, ClusterEventKind, ControllerChange, DecommissionForm, IntervalKind, Point, ReleaseChange,
@@ -230,6 +231,19 @@ impl Recorder {
 
     pub(super) fn finish_nodes(&mut self, end: Point) {
         let Nodes { brokers, leader, .. } = std::mem::take(&mut self.nodes);
+        // Kafka: BrokerHeartbeatManager.calculateNextBrokerState fences a stopping broker at once if it leads nothing.
+        // Only its own files tell that from a crash.
+        let own = self.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
+        let own = own.filter(|_| has_clean_shutdown_file(self.log())).and_then(|id| brokers.get_key_value(&id.0));
+        if let Some((&id, lane)) = own.filter(|(_, lane)| lane.state == BrokerState::Down)
+            && let Some(fencing) = lane.absence.and_then(|index| self.event(index))
+            && fencing.effects.is_empty()
+        {
+            fencing.kind = ClusterEventKind::Broker { id, change: BrokerChange::Stopped, release: None };
+            if let Some(interval) = self.intervals.get_mut(lane.interval) {
+                interval.kind = IntervalKind::Broker { id, state: BrokerState::Stopped };
+            }
+        }
         let events = brokers.into_values().map(|lane| lane.absence).chain(leader.map(|leader| leader.election));
         events.for_each(|event| self.set_lasted(event, end, true));
     }

@@ -91,21 +91,10 @@ pub(in crate::model) static BROKER: &[Field] = &[
             None => to.null(),
         },
     ),
-    Field::new(
-        "fencedSince",
-        T::Time,
-        "",
-        "when it was fenced (an upper bound if from a snapshot); null if it is not fenced",
-    )
-    .follow(|o, to| {
-        let by = o.broker().filter(|b| b.broker.fenced).map(|b| b.broker.fenced_by);
-        to.put(by.and_then(|by| o.log().origin(by)).map(|origin| origin.time));
-    }),
-    Field::new("registeredSince", T::Time, "", "when this process registered (an upper bound if from a snapshot)")
-        .follow(|o, to| {
-            let at = o.broker().map(|b| b.broker.registration);
-            to.put(at.and_then(|at| o.log().origin(at)).map(|origin| origin.time));
-        }),
+    Field::new("fencedSince", T::Time, "", "when it was fenced; null in JSON if only a snapshot shows it")
+        .derive(|o, d, to| to.put(d.since(o, |o| Some(o.broker().filter(|b| b.broker.fenced)?.broker.fenced_by)))),
+    Field::new("registeredSince", T::Time, "", "when it last registered; null in JSON if only a snapshot shows it")
+        .derive(|o, d, to| to.put(d.since(o, |o| Some(o.broker()?.broker.registration)))),
     Field::new("leads", T::Number, "partitions", "partitions that it leads")
         .usual()
         .derive(|o, d, to| to.put(broker_id(o).map(|id| d.load(id).leads))),
@@ -134,9 +123,9 @@ pub(in crate::model) static CONTROLLER: &[Field] = &[
         .one_of(|| ControllerState::ALL.map(ControllerState::name).into())
         .usual()
         .derive(|o, d, to| to.put(life(o, d).map(|life| life.state.name()))),
-    Field::new("since", T::Time, "", "when it entered that state; null if that was before the log begins")
+    Field::new("since", T::Time, "", "when it entered that state; null in JSON if that was before the log begins")
         .usual()
-        .derive(|o, d, to| to.put(life(o, d).and_then(|life| life.since).filter(|s| s.is_exact).map(|s| s.time))),
+        .derive(|o, d, to| to.put(life(o, d).and_then(|life| life.since))),
     RELEASE.usual(),
     Field::new("upgrades", T::Text, "", "the upgrades that it blocks or blocked; null for a voter")
         .usual()
@@ -149,8 +138,13 @@ pub(in crate::model) static CONTROLLER: &[Field] = &[
     ),
     Field::new("decommissioned", T::Bool, "", "its registration says that it was decommissioned")
         .read(|o, to| to.put(controller(o).map(|c| c.mark.is_some()))),
-    Field::new("decommissionedSince", T::Time, "", "when it was decommissioned (an upper bound if from a snapshot)")
-        .derive(|o, d, to| to.put(decommissioned(o, d).map(|since| since.time))),
+    Field::new(
+        "decommissionedSince",
+        T::Time,
+        "",
+        "when it was decommissioned; null in JSON if only a snapshot shows it",
+    )
+    .derive(|o, d, to| to.put(decommissioned(o, d))),
     Field::new("decommissionedAt", T::Number, "offset", "the record or snapshot that decommissioned it")
         .derive(|o, d, to| to.put(decommissioned(o, d).map(|since| since.offset))),
     Field::new("decommissionedBy", T::Number, "controller id", "the leader that wrote it")

@@ -35,6 +35,9 @@ pub(in crate::model) static ORIGIN: &[Field] = &[
             let leader = epoch.and_then(|epoch| d.state().image().quorum().leader_of(epoch));
             to.put(leader.map(|leader| leader.leader));
         }),
+    Field::new("originInSnapshot", T::Bool, "", "that record is in a snapshot, so originTime is only an upper bound")
+        .of_snapshot()
+        .follow(|o, to| to.put(o.origin().map(|origin| origin.in_checkpoint))),
     Field::new("afterSnapshot", T::Bool, "", "only in the log after the newest snapshot").of_snapshot().follow(
         |o, to| {
             let begins = o.log().checkpoint().is_some();

@@ -91,15 +91,9 @@ pub(in crate::model) static PARTITION: &[Field] = &[
         .usual()
         .volatile()
         .packed(|p| Some(p.partition_epoch().0.into())),
-    Field::new("leaderSince", T::Time, "", "when its leader last changed (an upper bound if from a snapshot)")
+    Field::new("leaderSince", T::Time, "", "when its leader last changed; null in JSON if only a snapshot shows it")
         .of_snapshot()
-        .follow(|o, to| {
-            to.put(o.partition().and_then(|partition| match partition.leader_record() {
-                // Usually the last record set the leader, and its origin is cached.
-                at if at == partition.last() => o.origin().map(|origin| origin.time),
-                at => o.log().origin(at).map(|origin| origin.time),
-            }));
-        }),
+        .derive(|o, d, to| to.put(d.since(o, |o| Some(o.partition()?.leader_record())))),
     Field::new("replicaCount", T::Number, "replicas", "how many replicas it has")
         .counted(Partition::replica_count)
         .follows(),

@@ -147,6 +147,7 @@ fn planned_facts_can_be_read() {
         (
             vec![
                 "cat",
+                "-v",
                 arg(&configs),
                 "/static-configs/3/num.io.threads",
                 "/image/configs/BROKER:3/num.io.threads",
