@@ -3,11 +3,13 @@
 use super::DiagnoseOptions;
 use crate::error::Place;
 use crate::evidence::{Node, NodeRef};
+use crate::ids::Offset;
 use crate::image::State;
 use crate::log::{Base, Log};
-use crate::predict::{Election, StartupEvent};
+use crate::predict::{Election, StartupEvent, lost_objects};
 use crate::problem::{Code, Fix, Lost, Problem, Problems, Severity, StartupEffect};
 use crate::source::EntryKind;
+use crate::text::listed;
 use crate::verify::{check_every_record, check_snapshot};
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -113,9 +115,19 @@ pub(super) fn rank(problems: &Problems, election: &Election<'_>, node: NodeRef) 
             problem.because = Some((damage.place.clone(), damage.summary.clone()));
         }
         allow_for_refetch(problem, election, node);
+        let is_truncated = problem.effect == Some(StartupEffect::Truncates) && problem.severity == Severity::Error;
+        if let Some((from, _)) = problem.lost.as_ref().and_then(|lost| lost.offsets).filter(|_| is_truncated) {
+            problem.details.extend(objects_at_risk(&election.cluster.nodes[node], from));
+        }
     }
     first.sort_by_key(|problem| problem.code != Code::BadArchive);
     first
+}
+
+/// A detail row with what administrators set in a node's records from an offset on.
+pub(super) fn objects_at_risk(node: &Node, from: Offset) -> Option<(String, String)> {
+    let objects: Vec<String> = lost_objects(node, from).into_iter().rev().collect();
+    (!objects.is_empty()).then(|| ("at risk".to_owned(), listed(&objects)))
 }
 
 /// Whether `other` is only what the damage of `problem` looks like from further on.

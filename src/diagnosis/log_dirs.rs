@@ -45,8 +45,9 @@ pub(super) fn check(cluster: &Cluster, index: NodeRef, best: &Known) -> (Disks, 
         if cluster.absent_voters().is_empty() && known.missing().is_none() {
             problems.extend(check_epochs(node, known).into_iter().collect());
         }
-        // The other disks may be fine elsewhere.
-        if registered.len() > node.log_dirs.len() {
+        // The other disks may be fine elsewhere, unless the configuration has no others.
+        let has_all = node.config.as_ref().is_some_and(|file| file.log_dirs().len() == node.log_dirs.len());
+        if registered.len() > node.log_dirs.len() && !has_all {
             problems.make_remarks(&[Code::AbsentDirectory, Code::UnregisteredDirectory]);
         }
     }

@@ -1,11 +1,12 @@
 //! The problems between the nodes of a cluster. Every check runs, whatever the others find.
 
+use super::files::objects_at_risk;
 use super::{Cause, Scope};
 use crate::error::Place;
 use crate::evidence::{Cluster, Fork, ForkKind, NodeRef, compare_snapshots, overlap};
 use crate::ids::{NodeId, Offset};
 use crate::log_dirs::registered;
-use crate::predict::{Election, lost_objects};
+use crate::predict::Election;
 use crate::problem::{Code, Fix, Lost, Problem, Severity, StartupEffect};
 use crate::text::{Thousands, Utc, counted, listed};
 use std::collections::BTreeMap;
@@ -119,9 +120,8 @@ fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         let mut cause = cause(cluster, code, &other, summary);
         cause.problem.details.extend(fork.reasons.iter().map(|reason| ("because".to_owned(), reason.clone())));
         for nodes in [&kept, &other].into_iter().filter(|_| fork.kind != ForkKind::UncommittedTail) {
-            let objects: Vec<String> = lost_objects(&cluster.nodes[nodes[0]], fork.offset).into_iter().rev().collect();
-            let label = format!("only on {}", cluster.names(nodes));
-            cause.problem.details.extend((!objects.is_empty()).then(|| (label, listed(&objects))));
+            let objects = objects_at_risk(&cluster.nodes[nodes[0]], fork.offset);
+            cause.problem.details.extend(objects.map(|(_, text)| (format!("only on {}", cluster.names(nodes)), text)));
         }
         Some(match fork.kind {
             ForkKind::Reformatted => cause.with(|problem| {
@@ -261,9 +261,8 @@ fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     let summary = format!("{offsets} only on {}{vote}", cluster.names(&holders));
     let nodes: Vec<NodeRef> = lacking.into_iter().map(|(_, node)| node).collect();
     let kafka = format!("lets {} elect a leader without these records, which are then lost", cluster.names(&nodes));
-    let objects: Vec<String> = lost_objects(&cluster.nodes[source], from).into_iter().rev().collect();
     vec![cause(cluster, Code::RecordsAtRisk, &nodes, summary).with(|mut problem| {
-        problem.details.extend((!objects.is_empty()).then(|| ("at risk".to_owned(), listed(&objects))));
+        problem.details.extend(objects_at_risk(&cluster.nodes[source], from));
         let records = u64::try_from(last.0.saturating_sub(from.0).saturating_add(1)).ok();
         problem.kafka(kafka).lost(Lost { records, offsets: Some((from, last)), bytes: None })
     })]

@@ -8,9 +8,13 @@ use crate::error::Place;
 use crate::ids::{NodeId, Uuid};
 use crate::image::{Image, State};
 use crate::kafka::levels;
-use crate::problem::{Code, Problem, Problems, Severity, StartupEffect};
+use crate::problem::{Code, Fix, Problem, Problems, Severity, StartupEffect};
 use crate::text::{Thousands, listed};
 use std::collections::BTreeMap;
+
+const WITH_OTHERS: &str =
+    "audit it together with the other nodes before you format it: empty voters can elect a leader with an empty log";
+const FORMAT: &str = "format it with kafka-storage.sh, with the cluster.id and the option --ignore-formatted";
 
 /// The roles of a node in the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -97,7 +101,8 @@ pub(super) fn ensemble(dirs: &[&LogDir], cluster: Option<&str>, wants_ids: bool,
                 problems.push(match dir.folders.is_empty() && dir.metadata.is_none() {
                     true => Problem::new(Code::NoIdentity, Place::file(&*dir.path), words)
                         .at_start(StartupEffect::Refuses, "refuses to start until kafka-storage.sh has formatted it")
-                        .step("if the disk is new: format it with kafka-storage.sh, with the cluster.id and the option --ignore-formatted"),
+                        .fix(Fix::new(WITH_OTHERS).when("if it is a controller"))
+                        .fix(Fix::new(FORMAT).when("if it is a broker, or the cluster is new")),
                     false => Problem::new(Code::NoIdentity, Place::file(&*dir.path), words)
                         .at_start(StartupEffect::Refuses, "refuses to start"),
                 });

@@ -157,7 +157,8 @@ impl Planner<'_> {
         let election = Election::new(&repaired);
         match election.newest() {
             Some(source) => {
-                let restart = self.prepare_restart(&election, source, has_fork);
+                let mut restart = self.prepare_restart(&election, source, has_fork);
+                self.forget_former_leader(&mut restart);
                 self.simulate_restart(&restart);
             }
             None => self.give_up(&election),
@@ -320,6 +321,21 @@ impl Planner<'_> {
         }
         refilled.retain(|node| !first.contains(node));
         Restart { stopped: self.current.clone(), first, refilled }
+    }
+
+    /// A voter without its quorum-state must not hear from the others that it is their leader.
+    // Checked with Kafka 4.4.0: it stops, with "leader ... is inconsistent with current leader".
+    fn forget_former_leader(&mut self, restart: &mut Restart) {
+        let leader_of = |node: NodeRef| Some(self.simulation.node(node).log.side_files().quorum_state.as_ref()?.leader_id);
+        let first = restart.first.iter().copied();
+        let unaware = first.clone().filter(|&node| leader_of(node).is_none());
+        let unaware: Vec<_> = unaware.filter_map(|node| self.cluster.nodes[node].id()).collect();
+        let followers: Vec<NodeRef> = first.filter(|&node| leader_of(node).is_some_and(|id| unaware.contains(&id))).collect();
+        for node in followers {
+            let paths = self.simulation.node(node).metadata_dir().map(|dir| dir.join("quorum-state")).into_iter().collect();
+            self.edit(node, FileEdit::MoveAway { paths });
+            restart.stopped = self.only_current(&[restart.stopped.clone(), self.controllers()].concat());
+        }
     }
 
     /// Checks the restart for the worst leader that could win, and adds its steps.

@@ -25,6 +25,10 @@ mod started;
 #[path = "../demo/mod.rs"]
 mod demo;
 
+#[allow(dead_code, reason = "the other test binary uses the rest")]
+#[path = "../quorum/mod.rs"]
+mod quorum;
+
 mod counts;
 mod demo_day;
 mod diffs;
@@ -32,6 +36,7 @@ mod goldens;
 mod harness;
 mod histories;
 mod live;
+mod plans;
 mod starts;
 mod upgrades;
 mod values;

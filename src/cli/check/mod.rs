@@ -64,6 +64,11 @@ impl<'a> Request<'a> {
             return Err(unreadable.remove(0).into());
         }
         ignored.iter().for_each(|error| common.note(format!("ignored {error}")));
+        let dirs = clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
+        let is_given = |dir: &Path| self.shared.paths.iter().any(|path| dir.starts_with(path) || path.starts_with(dir));
+        for dir in dirs.flat_map(|node| &node.log_dirs).filter(|dir| !is_given(&dir.path)) {
+            common.note(format!("also read {}, another log directory of this node", dir.path.display()));
+        }
         let progress = Passes::new("checking", &common.stop);
         let clusters = clusters.into_iter().map(|cluster| assess(cluster, &self.options, &progress));
         let mut clusters: Vec<Assessment> = clusters.collect::<Option<_>>().ok_or_else(stopped)?;

@@ -82,6 +82,13 @@ fn a_directory_of_an_unknown_topic_is_announced_as_lost() {
 }
 
 #[test]
+fn a_truncation_names_what_it_costs() {
+    let assessment = assess_dir(&input("BR-09"));
+    let details = &assessment.diagnosis.causes[0].problem.details;
+    assert!(details.iter().any(|(_, objects)| objects.contains("topic:audit")), "{details:?}");
+}
+
+#[test]
 fn a_wiped_controller_gets_the_longest_log_of_a_broker() {
     let root = input("NB-21/wiped");
     let steps = assess_dir(&root).plan.steps;

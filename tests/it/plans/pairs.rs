@@ -79,6 +79,11 @@ fn check(scenario: Scenario) -> Result<(), String> {
     for &id in &followed.started {
         logs.extend(can_vote(scenario, &node(id), id)?.then(|| recovered(&node(id))));
     }
+    // Real nodes showed this: the former leader stops if others still follow it, and it does not know that it led.
+    let remembers = |id: &i32| metadata_dir(&node(*id)).join("quorum-state").exists();
+    if followed.started.contains(&1) && !remembers(&1) && followed.started.iter().any(remembers) {
+        return Err("node 1 hears that it is the leader".to_owned());
+    }
     // All records have one epoch, so a candidate gets the votes of those whose log is no longer than its own.
     logs.sort_by_key(Vec::len);
     let worst_leader = logs.get(scenario.majority() as usize - 1).ok_or("the nodes that start have no majority")?;
@@ -118,7 +123,9 @@ fn real_nodes_kept_what_the_plans_promise() {
             fs::write(root.with_extension("json"), row.to_string()).unwrap();
         }
     }
-    for (scenario, real) in real_outcomes() {
+    let rows = real_outcomes();
+    assert!(!rows.is_empty());
+    for (scenario, real) in rows {
         let (temp, name) = (tempfile::tempdir().unwrap(), scenario.name());
         scenario.write(temp.path(), PORT);
         let assessment = assess_dir(temp.path());

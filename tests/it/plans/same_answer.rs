@@ -54,7 +54,7 @@ fn differences(input: &Path) -> Vec<&'static str> {
     tar_of(&dir, fs::File::create(&tar).unwrap());
     let ask = |command: &str, paths: &[PathBuf]| {
         let paths = paths.iter().map(|path| path.to_str().unwrap());
-        conclusions(&json_of(&[command, "-o", "json"].into_iter().chain(paths).collect::<Vec<_>>()))
+        conclusions(&json_of(&[command].into_iter().chain(paths).collect::<Vec<_>>()))
     };
     let whole = [dir.clone()];
     let expected = ask("audit", &whole);
@@ -71,7 +71,7 @@ fn differences(input: &Path) -> Vec<&'static str> {
         paths.sort_by(|a, b| b.cmp(a));
         answers.push(("separate paths", ask("audit", &paths)));
     }
-    let document = json_of(&["audit", "-o", "json", dir.to_str().unwrap()]);
+    let document = json_of(&["audit", dir.to_str().unwrap()]);
     if items(&document["clusters"]).flat_map(|cluster| items(&cluster["nodes"])).count() > 1 {
         selections.push(("compare", ask("compare", &whole)));
     }
