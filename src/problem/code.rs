@@ -124,7 +124,7 @@ codes! {
     /// A snapshot that does not match the log replayed up to its end.
     SnapshotDiffers = "snapshot-differs", Error;
     /// Other files in the directory show that the end of the log is missing.
-    MissingEnd = "missing-end", Error;
+    MissingEnd = "missing-end", Error, ["CharSequence.length()\" because \"this.text\" is null"];
     /// A snapshot that is ahead of the log.
     SnapshotAhead = "snapshot-ahead", Info;
     /// A segment or snapshot of the directory that the operating system refuses to open.
@@ -146,6 +146,7 @@ codes! {
     MisnamedFile = "misnamed-file", Error;
     /// A file such as quorum-state or meta.properties that cannot be parsed.
     BadSideFile = "bad-side-file", Error, [
+        "Found record size * smaller than minimum record overhead*bootstrap.checkpoint",
         "Error while reading the Quorum status from the file",
         "QuorumStateData: unable to locate field",
         "Error while reading *__cluster_metadata-0/leader-epoch-checkpoint",

@@ -11,7 +11,7 @@ pub(super) const RULE: Rule = Rule {
               know what they do. Apache Kafka does not start on such a log.",
     advice: "Nothing, as long as Confluent Server runs it.",
     kafka: "MetadataRecordSerde",
-    messages: &[],
+    messages: &["Unknown metadata version for Feature*confluent."],
     check: Check::State(check),
 };
 
