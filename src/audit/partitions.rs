@@ -112,12 +112,16 @@ impl<'a> Case<'a> {
     }
 
     /// Whether the leader rejects producers with acks=all.
-    // Kafka: Partition.effectiveMinIsr, which since 3.7 caps the minimum at the replica count.
     pub fn is_read_only(&self) -> bool {
+        !self.partition.is_offline() && self.isr() < self.needed()
+    }
+
+    /// How many in-sync replicas the leader requires.
+    // Kafka: Partition.effectiveMinIsr, which since 3.7 caps the minimum at the replica count.
+    pub fn needed(&self) -> i32 {
         let clamps = self.context.brokers.level(self.partition.leader().0) >= levels::CONTROLLERS_REGISTER;
         let most = i32::try_from(self.partition.replica_count()).unwrap_or(i32::MAX);
-        let min = if clamps { self.min_isr.0.min(most) } else { self.min_isr.0 };
-        !self.partition.is_offline() && self.isr() < min
+        if clamps { self.min_isr.0.min(most) } else { self.min_isr.0 }
     }
 
     /// Whether any replica is in such a directory.

@@ -4,7 +4,7 @@ use super::common::Common;
 use super::console::Console;
 use super::pipe;
 use crate::error::{Denied, Error, ErrorKind, Place};
-use crate::problem::{Problem, Problems, Severity};
+use crate::problem::{Code, Problem, Problems, Severity};
 use crate::text::{Escaped, Thousands, shell_word};
 use std::io::{self, Write};
 use std::path::Path;
@@ -217,8 +217,11 @@ pub(crate) fn report_damage(problems: &Problems, err: &mut dyn Write) -> bool {
 
 /// The exit status of a command that completed.
 fn closing(outcome: &Outcome, common: &Common, err: &mut dyn Write) -> u8 {
-    if report_damage(&outcome.problems, err) && common.strict {
-        let _ = writeln!(err, "kraftlens: --strict: found damaged or unknown data");
+    let is_damaged = report_damage(&outcome.problems, err);
+    // An unknown tag is only a note, but it is unknown data all the same.
+    if common.strict && (is_damaged || outcome.problems.counts().any(|(code, ..)| code == Code::UnknownTag)) {
+        let code = if is_damaged { String::new() } else { format!(" [{}]", Code::UnknownTag) };
+        let _ = writeln!(err, "kraftlens: --strict: found damaged or unknown data{code}");
         return CANNOT;
     }
     match outcome {

@@ -285,7 +285,7 @@ impl Diagnosis {
                 _ if self.has(Code::ZookeeperDirectory) => {
                     "This is the log directory of a broker in ZooKeeper mode: its topics are in ZooKeeper.".to_owned()
                 }
-                Situation::NeverStarted | Situation::AwaitingLeader => situation,
+                Situation::NeverStarted | Situation::AwaitingLeader | Situation::FormatFile => situation,
                 _ => format!("{situation} {}", self.caveat().unwrap_or_else(|| "No problem found.".to_owned())),
             };
         };
@@ -307,7 +307,9 @@ impl Diagnosis {
             Some(_) => {
                 Some("Kafka 4.x cannot start on this log until a snapshot covers its old metadata.version.".to_owned())
             }
-            None if self.offline() == 0 => None,
+            None if self.offline() == 0 => self.has(Code::MIGRATION_DUAL_WRITE).then(|| {
+                "The metadata was copied from ZooKeeper; the migration can be finished or rolled back.".to_owned()
+            }),
             None if all_down && matches!(self.situation, Situation::Stopped { .. }) => {
                 Some("These files do not show the state before that.".to_owned())
             }

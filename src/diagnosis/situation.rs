@@ -4,10 +4,11 @@ use super::PointInTime;
 use crate::activity::{Exit, Stop};
 use crate::audit::Audit;
 use crate::ids::{Offset, Timestamp};
-use crate::log::{FileKind, Log, LogFile};
+use crate::log::{FileKind, Log, LogFile, METADATA_FOLDER};
 use crate::problem::Code;
 use crate::text::{Utc, counted};
 use serde::Serialize;
+use std::path::Path;
 
 /// What state a cluster was in when its log ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -28,6 +29,8 @@ pub enum Situation {
     },
     /// Formatted, and nothing else.
     NeverStarted,
+    /// Only the file that formatting wrote was given. It does not show whether the node ever ran.
+    FormatFile,
     /// Started, but it has received no record yet. The other voters may not have been started.
     AwaitingLeader,
     /// A single file or only a snapshot, which does not show whether the cluster was running.
@@ -81,6 +84,11 @@ impl Situation {
         // The end offset of a renamed snapshot is unknown.
         let is_unnamed = matches!(log.checkpoint().map(LogFile::kind), Some(FileKind::UnnamedCheckpoint { .. }));
         if at.offset < Offset(0) && !is_unnamed {
+            let has_log =
+                |dir: &Path| dir.ends_with(METADATA_FOLDER) || log.storage().is_dir(&dir.join(METADATA_FOLDER));
+            if log.folder().is_none() && log.segments().is_empty() && log.path().parent().is_some_and(has_log) {
+                return Self::FormatFile;
+            }
             // Formatting writes neither a segment nor quorum-state.
             let has_run = !log.segments().is_empty() || log.side_files().quorum_state.is_some();
             return if has_run { Self::AwaitingLeader } else { Self::NeverStarted };
@@ -126,6 +134,9 @@ impl Situation {
                 format!("This node has had no active controller since {}.", Utc(last.time))
             }
             Self::NeverStarted => "Formatted, but never started: there is no cluster state here yet.".to_owned(),
+            Self::FormatFile => {
+                "This file has only what formatting asked for. The node's state is in __cluster_metadata-0.".to_owned()
+            }
             Self::AwaitingLeader => {
                 "Started, but it has seen no leader yet: there is no cluster state here.".to_owned()
             }

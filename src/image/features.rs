@@ -21,6 +21,11 @@ pub struct Features {
 }
 
 impl Features {
+    /// The first feature that only Confluent Server has, and the record that set it.
+    pub fn confluent(&self) -> Option<(&Arc<str>, RecordRef)> {
+        self.others().find(|(name, ..)| name.starts_with("confluent.")).map(|(name, _, at)| (name, at))
+    }
+
     /// The metadata.version level; `None` in a log created by 3.0 to 3.2.
     pub fn metadata_version(&self) -> Option<(i16, RecordRef)> {
         self.metadata_version

@@ -13,7 +13,7 @@ use crate::error::Place;
 use crate::ids::{Offset, Uuid};
 use crate::kafka::levels;
 use crate::log::{Batch, Log, Record, RecordProblem};
-use crate::problem::{Code, Lost, Problem, Problems, Severity, StartupEffect};
+use crate::problem::{Code, Fix, Lost, Problem, Problems, Severity, StartupEffect};
 use crate::record::{
     self, FeatureLevelRecord, Frame, FrameFault, MetadataRecord, PartitionChangeRecord, PartitionRecord, Reading,
     Unread,
@@ -334,6 +334,8 @@ impl<'a, O: Observer> Reader<'a, O> {
         let begun = !image.is_empty() || (open.is_some() && !self.log.goes_on());
         if image.features().metadata_version().is_none() && known && begun {
             let used = self.log.checkpoint().map(|file| file.path());
+            // No release writes these without a metadata.version.
+            let is_recent = image.features().others().next().is_some() || !image.cluster().controllers().is_empty();
             let part = [Code::NoFooter, Code::HollowSnapshot];
             let mut all = self.log.problems().kept().iter();
             let words = if all.any(|f| part.contains(&f.code) && f.place.file.as_ref() == used) {
@@ -342,13 +344,21 @@ impl<'a, O: Observer> Reader<'a, O> {
                 "metadata.version is not recorded in the readable part of the log"
             } else if open.is_some() {
                 "metadata.version is not recorded outside the transaction that never ended"
+            } else if is_recent {
+                "the record of metadata.version is missing, although a recent Kafka wrote this log"
             } else {
                 "metadata.version is not recorded, as in logs that 3.0 to 3.2 wrote"
             };
-            self.learnt.problems.push(
-                Problem::new(Code::NoMetadataVersion, Place::default(), words)
-                    .kafka("3.x assumes 3.0-IV1 (1); a controller of 4.x stops on it: unknown metadata version"),
-            );
+            let problem = Problem::new(Code::NoMetadataVersion, Place::default(), words);
+            self.learnt.problems.push(if is_recent {
+                let fix = Fix::new("look for a copy that has the record; going through Kafka 3.9 does not help");
+                problem
+                    .severity(Severity::Error)
+                    .kafka("a controller of 4.x stops on it: unknown metadata version")
+                    .fix(fix)
+            } else {
+                problem.kafka("3.x assumes 3.0-IV1 (1); a controller of 4.x stops on it: unknown metadata version")
+            });
         }
         unsupported_by_level::report(self.log, image, &mut self.learnt.problems);
         directories::shared(self.log, image, &mut self.learnt.problems);

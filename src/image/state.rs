@@ -216,9 +216,9 @@ impl<'a, O: Observer> Pass<'a, O> {
         problems.extend(read);
         root_cause::settle(&mut problems, &image);
         // Confluent Server writes records that Kafka does not know.
-        if image.features().others().any(|(name, ..)| name.starts_with("confluent.")) {
+        if image.features().confluent().is_some() {
             unapplied = Unapplied::default();
-            problems.make_remarks(&[Code::UnknownRecordType, Code::UnknownRecordVersion, Code::UnknownTag]);
+            problems.make_remarks(&[Code::UnknownRecordType, Code::UnknownRecordVersion]);
             // It keeps its level in confluent.metadata.version.
             problems.retain_codes(|code| !matches!(code, Code::UnsupportedLevel | Code::NoMetadataVersion));
         }

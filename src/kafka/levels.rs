@@ -131,6 +131,9 @@ pub const DIRECTORIES: i16 = 17;
 /// The first level at which partitions can have eligible leader replicas.
 pub const ELR: i16 = 23;
 
+/// The highest level of Kafka 4.1. A node that supports it runs that release or a later one.
+pub const OF_4_1: i16 = 27;
+
 /// From this level on, brokers report cordoned log directories: 4.3-IV0.
 pub const CORDONED_DIRECTORIES: i16 = 30;
 

@@ -8,10 +8,13 @@ use super::chain::Opened;
 use super::scan::{Tail, tail_problem};
 use super::table::Entry;
 use crate::ids::{Epoch, Offset, Position};
-use crate::problem::{Code, Lost, Problem, Problems, StartupEffect};
+use crate::problem::{Code, Lost, Problem, Problems, Severity, StartupEffect};
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+
+/// A segment of more zeros than this, one disk block, is taken to have held records.
+const ONE_WRITE: u64 = 4096;
 
 /// A batch of a file.
 type At<'a> = (&'a Opened, &'a Entry);
@@ -62,6 +65,7 @@ pub(super) fn follow_on<'a>(after: Option<&Entry>, files: &'a [Opened], problems
         for entry in reached.take_while(|e| !e.is(Entry::OFFERED)) {
             walk.step((file, entry), problems);
         }
+        let follows = matches!(file.kind, FileKind::Segment { base } if walk.next == Some(base) && walk.hole.is_none());
         if let FileKind::Segment { base } = file.kind
             && file.scan.entries.is_empty()
             && walk.next.is_none()
@@ -73,6 +77,12 @@ pub(super) fn follow_on<'a>(after: Option<&Entry>, files: &'a [Opened], problems
         let grows = last && !file.kind.is_checkpoint();
         let tail = tail_problem(&file.scan, &file.path, file.size, (last, grows), walk.next);
         match tail {
+            // The first write after a roll never reached the disk, so the node never acknowledged it.
+            Some(mut problem) if file.scan.tail == Tail::Zero && grows && follows && file.size <= ONE_WRITE => {
+                problem.summary =
+                    format!("the newest segment has only {} zero bytes, from one unfinished write", file.size);
+                problems.push(problem.severity(Severity::Info));
+            }
             // Zero bytes represent no offsets.
             Some(problem) if file.scan.tail == Tail::Zero => problems.push(problem),
             Some(problem) => walk.hole = Some(problem),

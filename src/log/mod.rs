@@ -249,6 +249,13 @@ impl Log {
         Self::open(&self.path, &options)
     }
 
+    /// Opens the `bootstrap.checkpoint` that formatting left beside the metadata directory, if it is there and readable.
+    pub fn bootstrap(&self) -> Option<Self> {
+        let path = self.storage().above(self.folder()?)?.join("bootstrap.checkpoint");
+        let options = Options { archives: self.options.archives.clone(), ..Options::default() };
+        self.storage().is_file(&path).then(|| Self::open(&path, &options).ok())?
+    }
+
     /// The path that it was opened with.
     pub fn path(&self) -> &Path {
         &self.path

@@ -7,7 +7,6 @@ use crate::activity::Stop;
 use crate::diagnosis::Situation;
 use crate::evidence::{IdCollision, Node, Relation, short_path};
 use crate::image::{Image, State};
-use crate::log::Log;
 use crate::log_dirs::Roles;
 use crate::plan::Assessment;
 use crate::problem::Severity;
@@ -174,7 +173,7 @@ fn outlook(assessment: &Assessment) -> Option<String> {
         );
     }
     match diagnosis.situation {
-        Situation::NeverStarted | Situation::AwaitingLeader => {
+        Situation::NeverStarted | Situation::AwaitingLeader | Situation::FormatFile => {
             let level = level_name(formatted_level(cluster.best_node().state())?);
             Some(match cluster.best_node().state().image().quorum().voters().map(|_| cluster.voters().ids) {
                 None => format!(
@@ -203,11 +202,7 @@ fn outlook(assessment: &Assessment) -> Option<String> {
 /// The metadata.version that formatting chose, for a state without records.
 pub(super) fn formatted_level(state: &State) -> Option<i16> {
     let level = |state: &State| state.image().features().metadata_version().map(|(level, _)| level);
-    let log = state.image().log();
-    level(state).or_else(|| {
-        let path = log.storage().above(log.folder()?)?.join("bootstrap.checkpoint");
-        level(&State::read(Arc::new(Log::open(&path, log.options()).ok()?)))
-    })
+    level(state).or_else(|| level(&State::read(Arc::new(state.image().log().bootstrap()?))))
 }
 
 /// At most `room` rows about the cluster. The least important go first.

@@ -176,7 +176,7 @@ codes! {
     /// Bytes left over after a record body.
     LeftoverBytes = "leftover-bytes", Warning, ["byte(s) of garbage after"];
     /// A tagged field that the schema does not know.
-    UnknownTag = "unknown-tag", Warning;
+    UnknownTag = "unknown-tag", Info;
     /// A string that is not UTF-8.
     BadUtf8 = "bad-utf8", Warning;
     /// A record of a type that does not belong in this place.

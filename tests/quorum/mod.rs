@@ -188,7 +188,8 @@ fn batch(offset: i64, record: &RecordBuilder) -> Vec<u8> {
 fn unfinished_snapshot(records: &[RecordBuilder]) -> Vec<u8> {
     let encoded = records.iter().map(|record| (record.key().unwrap(), record.to_bytes().unwrap()));
     let (control, data): (Vec<_>, Vec<_>) = encoded.partition(|(key, _)| key.is_some());
-    let control: Vec<(i16, &[u8])> = control.iter().map(|(key, value)| (key.as_ref().unwrap()[3].into(), &value[..])).collect();
+    let control: Vec<(i16, &[u8])> =
+        control.iter().map(|(key, value)| (key.as_ref().unwrap()[3].into(), &value[..])).collect();
     let mut writer = CheckpointWriter::new(Epoch(1), Timestamp(TIME), Timestamp(TIME), &control);
     data.iter().for_each(|(_, value)| writer.push(value));
     writer.unfinished()

@@ -1,4 +1,5 @@
 use super::gone_broker::is_gone;
+use super::reassigned_partition::stalled_moves;
 use crate::activity::stopped_majority;
 use crate::audit::{Check, Context, Placement, Rule, Standing, Summary, Violations};
 use crate::ids::NodeId;
@@ -44,8 +45,11 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         expected &= starting || is_restarting(context, broker, has_quorum);
         down.push((broker, placed, state(context, broker, starting)));
     }
+    let is_moving = down.iter().any(|(_, placed, _)| placed.moving > 0);
+    let stalled = if is_moving { stalled_moves(context) } else { Vec::new() };
     for (broker, placed, (is, state)) in &down {
-        hits.full_headline(format!("broker {} {is}{state}", broker.id));
+        let waits = stalled.first().map(|first| format!(", and the move of {} waits for it", first.name));
+        hits.full_headline(format!("broker {} {is}{state}{}", broker.id, waits.unwrap_or_default()));
         hits.add(&Id::Broker(broker.id), broker.fenced_by, format!("{state}; {}", follows(placed)));
     }
     let offline = down.iter().filter_map(|(_, placed, _)| placed.first_offline);
@@ -65,6 +69,11 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     }
     let ids: Vec<i32> = down.iter().map(|(broker, ..)| broker.id).collect();
     steps(context, &ids, offline, hits);
+    if let Some(first) = stalled.first() {
+        hits.follows(ConsequenceKind::Group("moves that wait"), stalled.len() as u64, Some(first.name.clone()));
+        // A cancel covers all partitions of a file, so one that is refused matters most.
+        hits.fix(stalled.iter().find(|stalled| !stalled.can_cancel).unwrap_or(first).way_out());
+    }
 }
 
 /// Returns a leading verb, if needed, and a phrase saying since when the broker has been unavailable.

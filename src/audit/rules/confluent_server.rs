@@ -16,8 +16,7 @@ pub(super) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    let mut own = context.image().features().others().filter(|(name, ..)| name.starts_with("confluent."));
-    if let Some((name, _, at)) = own.next() {
+    if let Some((name, at)) = context.image().features().confluent() {
         let unknown = context.state.problems().counts().filter(|(code, ..)| *code == Code::UnknownRecordType);
         let unknown = unknown.fold(0u64, |sum, (.., count)| sum.saturating_add(count));
         let what = format!("{} of its own types", counted(Thousands(unknown), "record", "records"));

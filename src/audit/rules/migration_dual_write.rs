@@ -1,11 +1,11 @@
 use super::migration_waits::tell;
 use super::skipped_migration::copied_nothing;
-use crate::audit::{Check, Rule, Summary};
+use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::ZkMigrationState;
 use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
-    code: RuleCode { id: "migration-dual-write", severity: Severity::Warning },
+    code: RuleCode { id: "migration-dual-write", severity: Severity::Info },
     title: "A migration from ZooKeeper that is still in dual-write mode",
     says: Summary::Counted([
         "migration from ZooKeeper has copied the metadata, but is not finalized",
@@ -19,13 +19,25 @@ pub(super) const RULE: Rule = Rule {
              no way back.",
     kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
     messages: &[],
-    check: Check::State(|context, hits| {
-        if !copied_nothing(context) {
-            tell(context, hits, ZkMigrationState::MIGRATION);
-            hits.headline("the metadata was copied from ZooKeeper, but the migration is not finished".to_owned());
-            hits.advise();
-            hits.fix(Fix::new("restart KRaft brokers in ZooKeeper mode, stop the controllers, delete /controller and /migration in \
-                 ZooKeeper, then restart the brokers without the migration settings").when("to go back"));
-        }
-    }),
+    check: Check::State(check),
 };
+
+fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+    const BACK: &str = "to go back";
+    if copied_nothing(context) {
+        return;
+    }
+    tell(context, hits, ZkMigrationState::MIGRATION);
+    hits.headline("the metadata was copied from ZooKeeper, but the migration is not finished".to_owned());
+    hits.advise();
+    hits.fix(Fix::new("restart KRaft brokers in ZooKeeper mode, then stop the controllers").when(BACK));
+    // Kafka: KAFKA-20488. Brokers ignore a ZooKeeper controller whose epoch is below the last one they saw.
+    let epoch = context.image().provenance().epoch;
+    if epoch.0 > 1 {
+        let raise = format!("read /controller_epoch in ZooKeeper, and set it above {epoch} if it is not");
+        hits.fix(Fix::new(raise).when(BACK));
+    }
+    let finish =
+        "delete /controller and /migration in ZooKeeper, then restart the brokers without the migration settings";
+    hits.fix(Fix::new(finish).when(BACK));
+}

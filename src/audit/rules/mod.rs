@@ -7,6 +7,7 @@ mod broker_down;
 mod client_push_policy;
 mod client_push_size;
 mod confluent_server;
+mod connection_limit;
 mod dangling_acl;
 mod decommissioned_controller;
 mod decommissioned_leader;
@@ -54,6 +55,7 @@ mod orphan_topic_config;
 mod producer_ids;
 mod reassigned_partition;
 mod recovering_partition;
+mod refused_thread_count;
 mod refused_topic_config;
 mod removable_controller;
 mod removed_controller;
@@ -68,6 +70,7 @@ mod server_properties;
 mod shadowed_acl;
 mod shadowed_static_config;
 mod shared_endpoint;
+mod shared_node_id;
 mod silent_quorum;
 mod skipped_migration;
 mod static_config_by_release;
@@ -80,6 +83,7 @@ mod topic_name_collision;
 mod unassigned_directory;
 mod unavailable_partition;
 mod unclean_election;
+mod uncreated_user;
 mod under_min_isr;
 mod under_replicated_partition;
 mod unfollowed_leader;
@@ -91,6 +95,7 @@ mod unregistered_voter;
 mod unreplicated_offsets;
 mod unsupported_feature;
 mod untyped_principal;
+mod unusable_scram;
 mod voter_kraft_version;
 mod weak_scram;
 mod wide_acl;
@@ -111,6 +116,7 @@ impl Code {
     pub const FLAPPING_NODE: Self = flapping_node::RULE.code();
     pub const LOST_DIRECTORY: Self = lost_directory::RULE.code();
     pub const LOST_MAJORITY: Self = lost_majority::RULE.code();
+    pub const MIGRATION_DUAL_WRITE: Self = migration_dual_write::RULE.code();
     pub const OFFLINE_PARTITION: Self = offline_partition::RULE.code();
     pub const REASSIGNED_PARTITION: Self = reassigned_partition::RULE.code();
     pub const RECOVERING_PARTITION: Self = recovering_partition::RULE.code();
@@ -130,6 +136,7 @@ impl Code {
 pub const RULES: &[&Rule] = &[
     &server_properties::RULE,
     &old_metadata_version::RULE,
+    &connection_limit::RULE,
     &lost_majority::RULE,
     &unfollowed_leader::RULE,
     &failed_elections::RULE,
@@ -182,6 +189,7 @@ pub const RULES: &[&Rule] = &[
     &decommissioned_controller::RULE,
     &returned_controller::RULE,
     &migration_never_began::RULE,
+    &shared_node_id::RULE,
     &skipped_migration::RULE,
     &migration_left_broker::RULE,
     &migration_waits::RULE,
@@ -190,6 +198,7 @@ pub const RULES: &[&Rule] = &[
     &client_push_policy::RULE,
     &client_push_size::RULE,
     &ignored_broker_config::RULE,
+    &refused_thread_count::RULE,
     &shadowed_static_config::RULE,
     &static_config_by_release::RULE,
     &no_static_configs::RULE,
@@ -205,6 +214,8 @@ pub const RULES: &[&Rule] = &[
     &dangling_acl::RULE,
     &ip_quota_by_name::RULE,
     &weak_scram::RULE,
+    &unusable_scram::RULE,
+    &uncreated_user::RULE,
     &unknown_scram_mechanism::RULE,
     &stillborn_token::RULE,
     &producer_ids::RULE,
@@ -252,6 +263,9 @@ pub(super) const OF_SETTINGS: &[&Rule] = &[
     &unmatched_acl_host::RULE,
     &ip_quota_by_name::RULE,
     &weak_scram::RULE,
+    &unusable_scram::RULE,
+    &uncreated_user::RULE,
+    &refused_thread_count::RULE,
     &unknown_scram_mechanism::RULE,
     &stillborn_token::RULE,
     &topic_name_collision::RULE,

@@ -1,3 +1,4 @@
+use super::migration_waits::is_migrating;
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::ids::NodeId;
 use crate::log::{STATIC_VOTERS, ServerProperties};
@@ -34,7 +35,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     };
     let all = [
         identity(context, file).or_else(|| no_identity(context, file)),
-        roles(file).or_else(|| lost_role(context, file)),
+        roles(context, file).or_else(|| lost_role(context, file)),
         metadata_dir(context, file),
         log_dirs(context, file),
         no_voters(context, file).or_else(|| required(file)),
@@ -61,6 +62,12 @@ fn node_id(file: &ServerProperties) -> Option<i32> {
     file.get("node.id")?.trim().parse().ok()
 }
 
+/// The node's id, unless a voter and a broker in ZooKeeper mode share it: no change of roles repairs that.
+fn own_id(context: &Context<'_>, file: &ServerProperties) -> Option<i32> {
+    let is_migrating = |id: &i32| context.image().cluster().brokers().get(id).is_some_and(|b| is_migrating(context, b));
+    node_id(file).filter(|id| !is_migrating(id))
+}
+
 // Kafka: MetaPropertiesEnsemble.verify.
 fn identity(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
     let own = context.log().side_files().meta_properties.as_ref()?.node_id?;
@@ -74,9 +81,9 @@ fn identity(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
 }
 
 // Kafka: KafkaConfig.validateValues.
-fn roles(file: &ServerProperties) -> Option<Fault> {
+fn roles(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
     let voters = file.static_voters().ok().filter(|voters| !voters.is_empty())?;
-    let node = node_id(file)?;
+    let node = own_id(context, file)?;
     let leads = list(file, "process.roles")?.contains(&"controller");
     match (leads, voters.contains(&node)) {
         (true, false) => Some(Fault {
@@ -215,7 +222,7 @@ fn list<'a>(file: &'a ServerProperties, key: &str) -> Option<Vec<&'a str>> {
 
 /// A role that the node has in the log but not in the file.
 fn lost_role(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> {
-    let (node, roles) = (node_id(file)?, list(file, "process.roles")?);
+    let (node, roles) = (own_id(context, file)?, list(file, "process.roles")?);
     let needed = [
         ("controller", "is a voter", context.image().quorum().voter_ids().contains(&NodeId(node))),
         ("broker", "has replicas", context.placements.contains_key(&node)),

@@ -51,9 +51,11 @@ impl Watcher for First {
             && ZkMigrationState(state) == ZkMigrationState::MIGRATION
             && copied_nothing(context)
         {
-            let what = format!("MIGRATION {}, but no topic, config or broker was copied", context.since(at));
-            hits.headline("the migration from ZooKeeper skipped some of its steps".to_owned());
+            let what = format!("MIGRATION {}, but no topic, config or ACL was copied", context.since(at));
+            hits.headline("the migration is in dual-write mode, but nothing came from ZooKeeper".to_owned());
             hits.add(&Id::ZkMigration, at, what);
+            hits.fix(Fix::new("unless the cluster really has no topics, stop the controllers, and do not finish it"));
+            hits.advise();
         }
     }
 }
@@ -61,5 +63,5 @@ impl Watcher for First {
 /// Whether the state contains nothing that could have come from ZooKeeper.
 pub(super) fn copied_nothing(context: &Context<'_>) -> bool {
     let image = context.image();
-    image.topics().is_empty() && image.configs().iter().next().is_none() && image.cluster().brokers().is_empty()
+    image.topics().is_empty() && image.configs().iter().next().is_none() && image.acls().iter().next().is_none()
 }

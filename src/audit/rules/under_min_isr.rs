@@ -14,21 +14,20 @@ pub(super) const RULE: Rule = Rule {
     ),
     meaning: "Producers with acks=all get NOT_ENOUGH_REPLICAS. Brokers on 3.7 and later cap the minimum at the \
               replication factor. If brokers are down, see broker-down.",
-    advice: "Find out why the other replicas are out of sync. Lowering min.insync.replicas lets producers continue \
-             with fewer copies of what they write.",
+    advice: "Find out why the other replicas are out of sync. Lowering min.insync.replicas to the number that is \
+             in sync lets producers continue, with fewer copies of what they write.",
     kafka: "Partition.isUnderMinIsr, KafkaConfigSchema.resolveEffectiveTopicConfig",
     messages: &["is insufficient to satisfy the min.isr requirement", "NOT_ENOUGH_REPLICAS"],
     check: Check::Partitions {
         breaks: |case| case.is_read_only() && matches!(case.lacks(), Lacks::Nothing | Lacks::Other),
         tell: |case| {
             let of = case.partition.replica_count();
-            let what = format!("{} of {of} in sync, {}", case.isr(), case.wanted());
+            let capped = if case.needed() < case.min_isr.0 { format!("{of} needed: ") } else { String::new() };
+            let what = format!("{} of {of} in sync, {capped}{}", case.isr(), case.wanted());
             (case.partition.isr_record(), what)
         },
         parts: &[
-            (ConsequenceKind::TooFewReplicas, |case| {
-                usize::try_from(case.min_isr.0).is_ok_and(|min| min > case.partition.replica_count())
-            }),
+            (ConsequenceKind::TooFewReplicas, |case| case.partition.isr_count() >= case.partition.replica_count()),
             (ConsequenceKind::Group("Kafka's default of 1"), |case| case.min_isr.1 == ConfigSource::Default),
         ],
         fixes: Some(fixes),

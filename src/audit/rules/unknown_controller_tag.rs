@@ -11,8 +11,8 @@ pub(super) const RULE: Rule = Rule {
     ]),
     meaning: "A fork may have decommissioned the controller in this way. Stock Kafka skips the field and does not \
               write it into its snapshots, so it is lost with the next one.",
-    advice: "Ask whoever maintains the fork what the field means. If it decommissions the controller, do that again \
-             with the fork's current version, or unregister it from metadata.version 4.4-IV2 on.",
+    advice: "Ask whoever maintains the fork what the field means. If it decommissions a controller that is no \
+             longer a voter, do that again with the fork's current version.",
     kafka: "RegisterControllerRecord, KAFKA-20395",
     messages: &[],
     check: Check::State(check),
@@ -20,6 +20,9 @@ pub(super) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let image = context.image();
+    if image.features().confluent().is_some() {
+        return;
+    }
     for controller in image.cluster().controllers().values() {
         let Some(record) = image.records().controller(controller.registration) else {
             continue;

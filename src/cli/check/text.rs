@@ -79,7 +79,8 @@ fn info(report: &Report<'_>, common: &Common, page: &mut Page) {
 /// The first line of a command that found none of the problems that it looks for.
 fn all_clear(report: &Report<'_>, one: &Assessment) -> String {
     let (filter, situation) = (&report.request.filter, one.diagnosis.situation.words());
-    let is_empty = matches!(one.diagnosis.situation, Situation::NeverStarted | Situation::AwaitingLeader);
+    let is_empty =
+        matches!(one.diagnosis.situation, Situation::NeverStarted | Situation::AwaitingLeader | Situation::FormatFile);
     match report.request.command {
         _ if !report.unreadable.is_empty() => "No problem found in the files that could be read.".to_owned(),
         Command::Compare => page::agreement(&one.cluster),

@@ -20,7 +20,7 @@ const ANSWERS: &[Answer] = &[
         &[
             ("static-config-drift", &[]),
             ("static-config-by-release", &[]),
-            ("shadowed-static-config", &["static config num.io.threads of broker 1: 1 4 dynamic default"]),
+            ("shadowed-static-config", &["static config num.io.threads of broker 1: 2 4 dynamic default"]),
         ],
     ),
     (

@@ -27,7 +27,7 @@ fn a_broker_takes_the_strongest_of_all_places() {
     let of = |broker| told(configs.of_broker(broker, "num.io.threads"));
     let default = || set(S::Default, "8");
     let cluster = || set(S::ClusterDefault, "4");
-    assert_eq!(of(1), [cluster(), set(S::BrokerStatic, "1"), default()]);
+    assert_eq!(of(1), [cluster(), set(S::BrokerStatic, "2"), default()]);
     assert_eq!(of(2), [set(S::Broker, "6"), cluster(), set(S::BrokerStatic, "8"), default()]);
     assert_eq!(of(3), [cluster(), default()]);
 }

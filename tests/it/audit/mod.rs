@@ -9,6 +9,7 @@ mod effective;
 mod marks;
 mod outages;
 mod partitions;
+mod safe_advice;
 mod security;
 mod stops;
 
@@ -171,6 +172,11 @@ const APART: &[&str] = &[
     "server-properties",
     "failed-elections",
     "failed-starts",
+    "refused-thread-count",
+    "connection-limit",
+    "shared-node-id",
+    "uncreated-user",
+    "unusable-scram",
     "lost-majority",
     "unfollowed-leader",
     "nobody-registered",

@@ -150,7 +150,7 @@ fn br_43_static_default_and_override() {
     case.finds(Severity::Error, &[]);
     case.as_of(74, 1, "2026-01-01T00:00:04.250Z");
     case.has("/static-configs", &["1", "2"], "broker 3 reports none");
-    for (broker, threads) in [(1, "1"), (2, "8")] {
+    for (broker, threads) in [(1, "2"), (2, "8")] {
         let path = format!("/static-configs/{broker}");
         assert_eq!(case.field(&format!("{path}/num.io.threads"), "value"), threads, "{}", case.says(&path));
         assert_eq!(case.field(&format!("{path}/num.network.threads"), "value"), "3", "{}", case.says(&path));

@@ -1,0 +1,92 @@
+use crate::analysis::ConfigSource;
+use crate::audit::{Check, Context, Rule, Summary, Violations, Watcher};
+use crate::image::{Change, Resource};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::levels;
+use crate::model::Id;
+use crate::problem::{Fix, RuleCode, Severity};
+use crate::source::RecordRef;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+pub(super) const RULE: Rule = Rule {
+    code: RuleCode { id: "refused-thread-count", severity: Severity::Warning },
+    title: "Dynamic thread counts that a broker refuses at its next start",
+    says: Summary::Counted([
+        "dynamic thread count is refused at the next start",
+        "dynamic thread counts are refused at the next start",
+    ]),
+    meaning: "A broker at most doubles or halves a thread count in one step. At its start it goes from the value in \
+              its file straight to the last dynamic one. If that is too far, it drops all dynamic configs that are set \
+              in the same place. From 4.1 on it starts with the values in its newest snapshot instead.",
+    advice: "Put the value into server.properties.",
+    kafka: "DynamicThreadPool.validateReconfiguration, DynamicBrokerConfig.readDynamicBrokerConfigsFromSnapshot",
+    messages: &["Dynamic thread count update validation failed"],
+    check: Check::Log(|| Box::new(Earlier::default())),
+};
+
+const KEYS: [&str; 6] = [
+    "background.threads",
+    "log.cleaner.threads",
+    "num.io.threads",
+    "num.network.threads",
+    "num.recovery.threads.per.data.dir",
+    "num.replica.fetchers",
+];
+
+/// The records that set each thread count, oldest first.
+#[derive(Default)]
+struct Earlier(BTreeMap<(Resource, Arc<str>), Vec<RecordRef>>);
+
+impl Watcher for Earlier {
+    fn change(&mut self, at: RecordRef, change: &Change) {
+        if let Change::Config { resource, key, .. } = change
+            && KEYS.contains(&&**key)
+        {
+            self.0.entry((resource.clone(), key.clone())).or_default().push(at);
+        }
+    }
+
+    fn finish(self: Box<Self>, context: &Context<'_>, hits: &mut Violations<'_>) {
+        for (key, &broker) in
+            KEYS.iter().flat_map(|key| context.image().cluster().brokers().keys().map(move |id| (*key, id)))
+        {
+            let settings = context.configs.of_broker(broker, key);
+            let Some(setting) = settings.first() else { continue };
+            let name = match setting.source {
+                ConfigSource::Broker => broker.to_string(),
+                ConfigSource::ClusterDefault => String::new(),
+                _ => continue,
+            };
+            let config = (Resource { kind: ConfigResourceType::BROKER.0, name: name.into() }, Arc::from(key));
+            let saved = self.in_snapshot(context, &config).filter(|_| context.brokers.level(broker) >= levels::OF_4_1);
+            let is_known = saved.is_some() || context.configs.knows_file(broker);
+            let file = settings.iter().find(|other| other.source >= ConfigSource::BrokerStatic);
+            let number = |value: &str| value.trim().parse::<u32>().ok();
+            let start = saved.or_else(|| file?.value.clone()).as_deref().and_then(number);
+            let Some((start, wanted)) = start.zip(setting.value.as_deref().and_then(number)) else { continue };
+            let id = Id::Config(config.0, config.1);
+            if (start.div_euclid(2)..=start.saturating_mul(2)).contains(&wanted) || hits.ids().contains(&id) {
+                continue;
+            }
+            let (low, high) = (wanted.div_ceil(2), wanted.saturating_mul(2));
+            let unless = if is_known { String::new() } else { format!(", unless its file sets {low} to {high}") };
+            hits.headline(format!("broker {broker} refuses {key}={wanted} at its next start{unless}"));
+            let what =
+                format!("{wanted}, but broker {broker} starts with {start}; it drops the configs beside it, too");
+            hits.add(&id, setting.record, what);
+            hits.fix(Fix::new(format!("put {key}={wanted} into server.properties before the next restart")));
+        }
+    }
+}
+
+impl Earlier {
+    /// The value in the newest snapshot.
+    fn in_snapshot(&self, context: &Context<'_>, config: &(Resource, Arc<str>)) -> Option<String> {
+        let end = context.growth().snapshots.last().map(|snapshot| snapshot.end);
+        let is_saved =
+            |at: &&RecordRef| context.log().origin(**at).is_some_and(|o| o.in_checkpoint || Some(o.offset) < end);
+        let record = self.0.get(config)?.iter().rfind(is_saved)?;
+        context.image().config_value(*record).map(|value| value.to_string())
+    }
+}
