@@ -7,6 +7,7 @@ mod details;
 mod inventory;
 mod nodes;
 mod plan;
+mod preflight;
 mod problem;
 mod summary;
 mod wrap;
@@ -15,6 +16,7 @@ pub use change::{WHO, action_words, event_summary, event_tone, field_rows, mark}
 pub use details::{details, stopped_cluster_note};
 pub use nodes::agreement;
 pub use plan::{fix_rows, loss_rows, step_rows};
+pub use preflight::preflight;
 pub use problem::{about, consequences, test_for};
 pub use summary::{cluster_label, describe_collisions, not_seen, roles};
 pub use wrap::wrapped;

@@ -7,6 +7,7 @@ use crate::image::{Change, Hears, Image, Observer, Pass, Records};
 use crate::log::{Base, Log, Origin};
 use crate::source::RecordRef;
 use crate::text::{Utc, named};
+use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::sync::Arc;
@@ -15,7 +16,9 @@ use std::sync::Arc;
 const MAX_EVENTS: usize = 64;
 
 /// When something happened.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
 pub struct Since {
     pub offset: Offset,
     /// Negative if the files have no time.

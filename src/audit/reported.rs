@@ -203,6 +203,16 @@ impl<'a> Reported<'a> {
         found
     }
 
+    /// The broker and key of each secret that was reported with a value.
+    pub fn secrets(&self) -> impl Iterator<Item = (i32, Text<'a>)> {
+        let all =
+            self.keys.iter().flat_map(|(key, values)| values.iter().map(|(broker, value)| (*broker, *key, value)));
+        all.filter_map(|(broker, key, value)| {
+            let Said::Value(text) = value else { return None };
+            (!text.is_empty() && is_secret_static_config(&key.to_str(), &text.to_str())).then_some((broker, key))
+        })
+    }
+
     /// Whether a reported value is safe to display.
     fn shows(&self, broker: i32, key: &str, value: &str) -> bool {
         let vouched = self.brokers.get(&broker).is_some_and(|r| r.vouched);

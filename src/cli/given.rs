@@ -4,20 +4,7 @@ use crate::error::{Error, Result};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
 use crate::log::{ServerProperties, voter_ids};
-use crate::preflight::VoterSource;
-use clap::Args;
 use std::path::{Path, PathBuf};
-
-#[derive(Clone, Debug, Args)]
-pub(crate) struct GivenArgs {
-    /// A node's server.properties, for settings that are not in the log
-    #[arg(long, value_name = "FILE")]
-    pub(crate) server_properties: Option<PathBuf>,
-
-    /// The ids in controller.quorum.voters; `none` when it is not set
-    #[arg(long, value_name = "ID,...", value_parser = voters)]
-    pub(crate) voters: Option<Voters>,
-}
 
 #[derive(Clone, Debug)]
 pub(crate) struct Voters(pub(crate) Vec<i32>);
@@ -56,24 +43,4 @@ pub(crate) fn node_files(paths: &[PathBuf]) -> Result<Vec<ServerProperties>> {
         files.push(file);
     }
     Ok(files)
-}
-
-impl GivenArgs {
-    /// The file of `--server-properties`.
-    pub(crate) fn properties(&self) -> Result<Option<ServerProperties>> {
-        self.server_properties.as_deref().map(server_properties).transpose()
-    }
-
-    /// The static voters, if a flag gives them.
-    pub(crate) fn static_voters(&self) -> Result<Option<(Vec<i32>, VoterSource)>> {
-        let properties = self.properties()?;
-        if let Some(Voters(ids)) = &self.voters {
-            return Ok(Some((ids.clone(), VoterSource::Named)));
-        }
-        let Some(properties) = properties else {
-            return Ok(None);
-        };
-        let ids = properties.static_voters()?;
-        Ok(Some((ids, VoterSource::Config(properties.path))))
-    }
 }

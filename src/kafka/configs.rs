@@ -8,7 +8,7 @@ mod dynamic;
 mod valid_values;
 
 pub use dynamic::ignored;
-pub use valid_values::refusal;
+pub use valid_values::{refusal, static_refusal};
 
 use super::codes::ConfigResourceType;
 use super::releases::Release;
@@ -92,12 +92,32 @@ pub struct Config {
 /// The newest sampled release. For 4.5, only the new draft definitions (KIP-1279) are included.
 const LATEST: &str = "4.4.0";
 
+/// The releases from which the definitions were taken.
+const SAMPLED: [Release; 8] = [
+    Release::new(3, 3),
+    Release::new(3, 6),
+    Release::new(3, 9),
+    Release::new(4, 0),
+    Release::new(4, 1),
+    Release::new(4, 2),
+    Release::new(4, 3),
+    Release::new(4, 4),
+];
+
 impl Config {
     /// Whether a release has this config. Releases between sampled ones are inferred from their neighbors, and later
     /// ones are treated like the newest.
     pub fn in_release(&self, release: Release) -> bool {
         let within = |first: Release, last: Release| first <= release && (release <= last || self.is_current());
         matches!((self.first.parse(), self.last.parse()), (Ok(a), Ok(b)) if within(a, b))
+    }
+
+    /// Whether a release is known to have dropped this config.
+    pub fn is_removed_in(&self, release: Release) -> bool {
+        // Between two sampled releases, it is unknown which one dropped it.
+        let sampled = SAMPLED.iter().rfind(|sampled| **sampled <= release);
+        !self.is_current()
+            && sampled.is_some_and(|sampled| self.last.parse().is_ok_and(|last: Release| last < *sampled))
     }
 
     /// The default as a user would set it: [`Self::default`] without the brackets around lists.

@@ -32,6 +32,12 @@ pub enum AdminCommand {
     UpgradeMetadata(String),
     /// Sets features to these levels.
     UpdateFeatures(FeatureUpdate, Vec<(String, i16)>),
+    /// Sets all features to those of a release, such as `4.4`. Tools before 4.0 can set only metadata.version that way.
+    UpdateRelease {
+        update: FeatureUpdate,
+        version: String,
+        metadata_only: bool,
+    },
     /// Changes configs, quotas or SCRAM credentials.
     AlterConfigs(ConfigChange),
     /// Elects a replica that is out of sync as the leader of this topic's partition.
@@ -142,6 +148,13 @@ impl AdminCommand {
         let tool = |name| Argv::default().words(&[name]).words(connection);
         let cluster = |action| Argv::default().words(&["kafka-cluster.sh", action]).words(connection);
         let storage = |action| Argv::default().words(&["kafka-storage.sh", action]);
+        let features = |update| {
+            tool("kafka-features.sh").words(match update {
+                FeatureUpdate::Upgrade => &["upgrade"],
+                FeatureUpdate::SafeDowngrade => &["downgrade"],
+                FeatureUpdate::UnsafeDowngrade => &["downgrade", "--unsafe"],
+            })
+        };
         let quorum = || tool("kafka-metadata-quorum.sh");
         let election = |kind| tool("kafka-leader-election.sh").option("--election-type", kind);
         let topics = |action| tool("kafka-topics.sh").words(&[action]);
@@ -157,16 +170,13 @@ impl AdminCommand {
                 .option("--controller-id", id)
                 .option("--controller-directory-id", directory),
             Self::DescribeQuorum => quorum().words(&["describe", "--replication"]),
-            Self::UpgradeMetadata(release) => {
-                tool("kafka-features.sh").words(&["upgrade"]).option("--metadata", release)
-            }
+            Self::UpgradeMetadata(release) => features(FeatureUpdate::Upgrade).option("--metadata", release),
             Self::UpdateFeatures(update, levels) => {
-                let argv = tool("kafka-features.sh").words(match update {
-                    FeatureUpdate::Upgrade => &["upgrade"],
-                    FeatureUpdate::SafeDowngrade => &["downgrade"],
-                    FeatureUpdate::UnsafeDowngrade => &["downgrade", "--unsafe"],
-                });
+                let argv = features(*update);
                 levels.iter().fold(argv, |argv, (name, level)| argv.option("--feature", format!("{name}={level}")))
+            }
+            Self::UpdateRelease { update, version, metadata_only } => {
+                features(*update).option(if *metadata_only { "--metadata" } else { "--release-version" }, version)
             }
             Self::AlterConfigs(change) => tool("kafka-configs.sh").config_change(change),
             Self::ElectUnclean(topic, partition) => {

@@ -1,7 +1,8 @@
 //! The input of a feature update: finalized levels, each registration's supported ranges, the active controller, and
 //! the static voters that must be registered.
 
-use crate::ids::Epoch;
+use super::decide::Who;
+use crate::ids::{Epoch, NodeId};
 use crate::image::Image;
 use crate::kafka::codes::ZkMigrationState;
 use crate::kafka::features::{self, KRAFT_VERSION};
@@ -10,6 +11,7 @@ use crate::kafka::marks::DECOMMISSIONED;
 use crate::kafka::releases::Release;
 use crate::record::Text;
 use crate::source::RecordRef;
+use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
@@ -63,50 +65,43 @@ impl Member {
     }
 }
 
-/// How the leader was determined.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LeaderSource {
-    /// The last leader change of the log.
-    Log(RecordRef),
-    /// `quorum-state`, if it has a later epoch than the log.
-    QuorumState,
-}
-
 /// The quorum leader, which decides on feature updates.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Leader {
     pub id: i32,
     /// The epoch that it leads.
     pub epoch: Epoch,
-    pub source: LeaderSource,
 }
 
 /// How the active controller's supported ranges were determined.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
 pub enum RangeSource {
     /// The release given by the user.
     Given,
     /// The leader's own registration.
     Registration,
-    /// The newest release of the brokers, because controllers do not register at this level.
+    /// The newest registration among the voters, because the leader or its true ranges are unknown.
+    Controllers,
+    /// The newest release of the brokers, because no controller's ranges are known.
     Brokers,
-    /// The newest known release, because the leader is unknown.
-    NoLeader,
-    /// The newest known release, because the leader has no registration.
-    NotRegistered,
-    /// The newest known release, because the leader's ranges are empty or extend to 32767.
-    Permissive,
+    /// The newest known release, because no node's ranges are known.
+    NewestRelease,
 }
 
 /// The active controller.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Local {
     /// `None` if unknown.
     pub leader: Option<Leader>,
     /// The given release, or the oldest one with these ranges.
     pub release: Option<Release>,
+    #[serde(skip)]
     pub ranges: Arc<Ranges>,
-    /// Where `ranges` comes from.
+    /// How the release was determined.
     pub source: RangeSource,
 }
 
@@ -124,11 +119,23 @@ pub enum VoterSource {
     /// `controller.quorum.voters` of a file.
     Config(Arc<Path>),
     /// The last leader change, which in a static quorum lists the static voters.
-    LeaderChange(RecordRef),
+    LeaderChange,
     /// `quorum-state` of a static quorum.
     QuorumState,
     /// Unknown.
     Nowhere,
+}
+
+impl Serialize for VoterSource {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(match self {
+            Self::Named => "named",
+            Self::Config(_) => "config",
+            Self::LeaderChange => "leader-change",
+            Self::QuorumState => "quorum-state",
+            Self::Nowhere => "nowhere",
+        })
+    }
 }
 
 impl VoterSource {
@@ -137,7 +144,7 @@ impl VoterSource {
         match self {
             Self::Named => "--voters".to_owned(),
             Self::Config(path) => path.display().to_string(),
-            Self::LeaderChange(_) => "according to the last leader".to_owned(),
+            Self::LeaderChange => "according to the last leader".to_owned(),
             Self::QuorumState => "quorum-state".to_owned(),
             Self::Nowhere => "not known".to_owned(),
         }
@@ -145,26 +152,34 @@ impl VoterSource {
 }
 
 /// The ids in `controller.quorum.voters` of the active controller.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct StaticVoters {
     pub ids: Vec<i32>,
+    #[cfg_attr(test, schemars(with = "String"))]
     pub source: VoterSource,
 }
 
 /// The cluster state relevant to a feature update.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
 pub struct Cluster {
     /// The finalized level; `None` in a log created by 3.0 to 3.2.
     pub metadata_version: Option<i16>,
     /// 0 in a static quorum.
     pub kraft_version: i16,
     /// Other finalized features.
+    #[serde(skip)]
     pub features: BTreeMap<Arc<str>, i16>,
     /// Registered brokers.
+    #[serde(skip)]
     pub brokers: BTreeMap<i32, Member>,
     /// Registered controllers.
+    #[serde(skip)]
     pub controllers: BTreeMap<i32, Member>,
     /// The active controller.
+    #[serde(rename = "activeController")]
     pub local: Local,
     /// The voters that must be registered.
     pub static_voters: StaticVoters,
@@ -196,14 +211,13 @@ impl Cluster {
         };
         let controllers = image.cluster().controllers().values();
         let controllers: BTreeMap<_, _> = controllers.map(|c| (c.id, controller(c.id, c.registration))).collect();
-        let registers = metadata_version.is_none_or(|level| level >= levels::CONTROLLERS_REGISTER);
         let quorum = image.quorum();
         let kraft_version = quorum.kraft_version().map_or(0, |(level, _)| level);
         Self {
             metadata_version,
             kraft_version,
             features: image.features().others().map(|(name, level, _)| (name.clone(), level)).collect(),
-            local: local(leader(image, given), &controllers, &brokers, registers, given),
+            local: local(image, &controllers, &brokers, given),
             brokers,
             controllers,
             static_voters: static_voters(image, kraft_version, given),
@@ -247,9 +261,28 @@ impl Cluster {
         live.chain(&self.static_voters.ids).copied().collect()
     }
 
-    /// Whether the active controller is also a broker, and known only from that registration.
-    pub fn is_led_by_broker(&self) -> bool {
-        self.local.source == RangeSource::Brokers && self.local.id().is_some_and(|id| self.brokers.contains_key(&id))
+    /// Whether the active controller's ranges are borrowed from a registration that is checked anyway: its own as a
+    /// broker, or that of a voter when it is unknown which one leads.
+    pub fn is_local_listed_elsewhere(&self) -> bool {
+        match (self.local.source, self.local.id()) {
+            (RangeSource::Brokers, Some(id)) => self.brokers.contains_key(&id),
+            (RangeSource::Controllers, None) => self.controllers_count(),
+            _ => false,
+        }
+    }
+
+    /// Names the active controller by its id, where that is known.
+    pub fn resolve(&self, node: Who) -> Who {
+        self.local.id().filter(|_| node == Who::Local).map_or(node, Who::Controller)
+    }
+
+    /// The registration of a broker or controller.
+    pub fn member(&self, node: Who) -> Option<&Member> {
+        match node {
+            Who::Local => None,
+            Who::Broker(id) => self.brokers.get(&id),
+            Who::Controller(id) => self.controllers.get(&id),
+        }
     }
 
     /// Whether a node is a live or static voter.
@@ -302,50 +335,33 @@ pub(super) fn ranges_of(release: Release) -> Arc<Ranges> {
     Arc::new(ranges.map(|(name, min, max)| (name.into(), (min, max))).collect())
 }
 
+/// The leader according to the log, or to `quorum-state` if that has a later epoch.
 fn leader(image: &Image, given: &Given) -> Option<Leader> {
-    let last = image.quorum().leaders().last().map(|l| Leader {
-        id: l.leader.0,
-        epoch: l.epoch,
-        source: LeaderSource::Log(l.record),
-    });
-    let beside = image.log().side_files().quorum_state.as_ref();
-    let beside = beside.filter(|state| !given.earlier && state.leader_id.0 >= 0).map(|state| Leader {
-        id: state.leader_id.0,
-        epoch: state.leader_epoch,
-        source: LeaderSource::QuorumState,
-    });
-    match (last, beside) {
-        (Some(last), Some(beside)) if beside.epoch > last.epoch => Some(beside),
-        (last, beside) => last.or(beside),
-    }
+    let last = image.quorum().leaders().last().map(|l| Leader { id: l.leader.0, epoch: l.epoch });
+    let state = image.log().side_files().quorum_state.as_ref().filter(|s| !given.earlier && s.leader_id.0 >= 0);
+    let state = state.map(|state| Leader { id: state.leader_id.0, epoch: state.leader_epoch });
+    state.into_iter().chain(last).max_by_key(|leader| leader.epoch)
 }
 
-fn local(
-    leader: Option<Leader>,
-    controllers: &BTreeMap<i32, Member>,
-    brokers: &BTreeMap<i32, Member>,
-    registers: bool,
-    given: &Given,
-) -> Local {
-    let registered = leader.and_then(|l| controllers.get(&l.id));
-    let (release, ranges, source) = match (given.release, registered) {
-        (Some(release), _) => (Some(release), ranges_of(release), RangeSource::Given),
-        (None, Some(member)) if !member.permissive() && !member.ranges.is_empty() => {
-            (member.release(), member.ranges.clone(), RangeSource::Registration)
-        }
-        (None, None) if !registers && let Some(release) = newest_of(brokers) => {
-            (Some(release), ranges_of(release), RangeSource::Brokers)
-        }
-        (None, registered) => {
-            let newest = levels::releases().last().map(|(release, _)| release);
-            let source = match (leader, registered) {
-                (_, Some(_)) => RangeSource::Permissive,
-                (Some(_), None) => RangeSource::NotRegistered,
-                (None, None) => RangeSource::NoLeader,
-            };
-            let ranges = newest.map_or_else(Arc::default, ranges_of);
-            (newest, ranges, source)
-        }
+fn local(image: &Image, controllers: &BTreeMap<i32, Member>, brokers: &BTreeMap<i32, Member>, given: &Given) -> Local {
+    let leader = leader(image, given);
+    let is_truthful = |member: &&Member| !member.permissive() && !member.ranges.is_empty();
+    let from_member = |member: &Member, source| (member.release(), member.ranges.clone(), source);
+    let from_release =
+        |release: Option<Release>, source| (release, release.map_or_else(Arc::default, ranges_of), source);
+    let voters = image.quorum().voter_ids();
+    let may_lead = |member: &&Member| voters.is_empty() || voters.contains(&NodeId(member.id));
+    let newest = controllers.values().filter(is_truthful).filter(may_lead).max_by_key(|c| c.range(METADATA_VERSION).1);
+    let (release, ranges, source) = if given.release.is_some() {
+        from_release(given.release, RangeSource::Given)
+    } else if let Some(own) = leader.and_then(|leader| controllers.get(&leader.id)).filter(is_truthful) {
+        from_member(own, RangeSource::Registration)
+    } else if let Some(newest) = newest {
+        from_member(newest, RangeSource::Controllers)
+    } else if let Some(release) = newest_of(brokers) {
+        from_release(Some(release), RangeSource::Brokers)
+    } else {
+        from_release(levels::releases().last().map(|(release, _)| release), RangeSource::NewestRelease)
     };
     Local { leader, release, ranges, source }
 }
@@ -382,7 +398,7 @@ fn static_voters(image: &Image, kraft_version: i16, given: &Given) -> StaticVote
             let beside = image.log().side_files().quorum_state.as_ref();
             let beside = beside.filter(|_| !given.earlier);
             match (last, beside.and_then(|s| s.current_voters.as_ref())) {
-                (Some(l), _) => Some((&l.voters, VoterSource::LeaderChange(l.record))),
+                (Some(l), _) => Some((&l.voters, VoterSource::LeaderChange)),
                 (None, Some(ids)) => Some((ids, VoterSource::QuorumState)),
                 (None, None) => None,
             }

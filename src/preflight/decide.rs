@@ -6,11 +6,13 @@ use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION, MINIMUM_4X};
 use crate::kafka::releases::Release;
 use crate::text::named;
-use std::sync::Arc;
+use serde::Serialize;
 
 named! {
     /// Which build of Kafka interprets the registrations.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+    #[cfg_attr(test, derive(schemars::JsonSchema))]
+    #[serde(rename_all = "kebab-case")]
     pub enum Reading {
         /// Released Kafka, which does not know about decommissioning.
         Stock = "stock",
@@ -21,9 +23,12 @@ named! {
 }
 
 /// The node that does not support a level.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(tag = "role", content = "id", rename_all = "kebab-case")]
 pub enum Who {
     /// The active controller, judged by its software rather than its registration.
+    #[serde(rename = "active-controller")]
     Local,
     /// A registered broker, fenced or not.
     Broker(i32),
@@ -32,7 +37,9 @@ pub enum Who {
 }
 
 /// Why a change is refused.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(tag = "reason", rename_all = "kebab-case")]
 pub enum Refusal {
     /// No metadata.version is finalized.
     NoMetadataVersion,
@@ -40,8 +47,10 @@ pub enum Refusal {
     Negative,
     /// The level is outside a node's supported range.
     Unsupported {
+        #[serde(rename = "node")]
         who: Who,
         /// The range; 0 to 0 when the feature is not listed.
+        #[cfg_attr(test, schemars(with = "[i16; 2]"))]
         range: (i16, i16),
     },
     /// A voter has no registration that counts.
@@ -50,6 +59,8 @@ pub enum Refusal {
         /// Whether it is registered but decommissioned.
         decommissioned: bool,
     },
+    /// A voter runs a release before 4.1, which does not tell the leader what an upgrade of kraft.version needs.
+    VoterTooOld { id: i32 },
     /// An upgrade to a level below the finalized one.
     Lowers,
     /// A downgrade to a level above the finalized one.
@@ -77,7 +88,9 @@ pub enum Refusal {
 
 named! {
     /// A caveat on an accepted change that cannot be checked in the log.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+    #[cfg_attr(test, derive(schemars::JsonSchema))]
+    #[serde(rename_all = "kebab-case")]
     pub enum Condition {
         /// In the current epoch, every static voter must have sent the leader its directory id and its support for
         /// kraft.version 1.
@@ -89,8 +102,10 @@ named! {
 }
 
 /// The outcome of one change.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Verdict {
+    #[serde(flatten)]
     pub change: Change,
     /// The finalized level.
     pub from: i16,
@@ -200,6 +215,12 @@ fn kraft_version(cluster: &Cluster, change: &Change, refusals: &mut Vec<Refusal>
             // Kafka: KAFKA-18979, and later releases skip the record.
             conditions.push(Condition::NoEffect);
         } else {
+            // Kafka: LeaderState needs an UpdateVoter request from every voter, which a static one sends from 4.1 on.
+            let is_too_old = |id: &&i32| {
+                let release = cluster.controllers.get(id).and_then(|voter| voter.release());
+                Some(**id) != cluster.local.id() && release.is_some_and(|release| release < KRAFT_UPGRADES)
+            };
+            refusals.extend(cluster.static_voters.ids.iter().filter(is_too_old).map(|&id| Refusal::VoterTooOld { id }));
             conditions.push(Condition::EveryVoterUp);
         }
     }
@@ -232,45 +253,36 @@ fn other(cluster: &Cluster, change: &Change, all: &[Change], refusals: &mut Vec<
     }
 }
 
-impl Refusal {
-    /// The identifier used in JSON output.
-    pub fn name(&self) -> &'static str {
+impl Who {
+    /// Its `node.id`; `None` for the active controller.
+    pub fn id(self) -> Option<i32> {
         match self {
-            Self::NoMetadataVersion => "no-metadata-version",
-            Self::Negative => "negative",
-            Self::Unsupported { .. } => "unsupported",
-            Self::NotRegistered { .. } => "not-registered",
-            Self::Lowers => "lowers",
-            Self::Raises => "raises",
-            Self::NotALevel => "not-a-level",
-            Self::CrossesChange { .. } => "crosses-change",
-            Self::NoWayBack => "no-way-back",
-            Self::NotAFeature => "not-a-feature",
-            Self::Requires { .. } => "requires",
+            Self::Local => None,
+            Self::Broker(id) | Self::Controller(id) => Some(id),
         }
     }
 }
 
+impl Refusal {
+    /// Whether a node is the reason, rather than the request itself.
+    pub fn is_about_node(&self) -> bool {
+        matches!(self, Self::Unsupported { .. } | Self::NotRegistered { .. } | Self::VoterTooOld { .. })
+    }
+}
+
 impl Verdict {
-    /// Whether Kafka accepts the change and then ignores it.
-    pub fn is_in_vain(&self) -> bool {
-        self.conditions.contains(&Condition::NoEffect)
+    /// Whether the level stays as it is, even if Kafka accepts the change.
+    pub fn changes_nothing(&self) -> bool {
+        self.from == self.change.level || self.conditions.contains(&Condition::NoEffect)
     }
 }
 
 impl Change {
     /// The first known release that supports the level, if any.
     pub fn first_release(&self) -> Option<Release> {
-        first_release(&self.feature, self.level)
+        if self.feature == METADATA_VERSION {
+            return levels::first_release(self.level);
+        }
+        features::feature(&self.feature)?.levels.iter().find(|level| level.level == self.level)?.since
     }
-}
-
-/// The first release that supports a level of a feature.
-pub(super) fn first_release(feature: &Arc<str>, level: i16) -> Option<Release> {
-    if **feature == *METADATA_VERSION {
-        return levels::first_release(level);
-    }
-    let feature = features::feature(feature)?;
-    let level = feature.levels.iter().find(|l| l.level == level)?;
-    level.since
 }

@@ -7,20 +7,23 @@ use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
 use crate::model::{Kind, find_in, ids_in};
 use crate::record::MetadataRecord;
+use serde::Serialize;
 
 /// What downgrading one feature removes.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Loss {
     pub feature: String,
     /// What each level above the target introduced, highest first.
-    pub brought: Vec<(i16, &'static str)>,
+    pub brought: Vec<&'static str>,
     /// Objects in the state that the target level cannot represent. Kafka refuses such a downgrade of metadata.version
     /// rather than lose them.
     pub held: Vec<Held>,
 }
 
 /// A kind of object that would be lost, and its count.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Held {
     /// A plural noun phrase.
     pub what: &'static str,
@@ -52,13 +55,13 @@ pub fn losses(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Loss> 
             if *change.feature == *METADATA_VERSION {
                 let gone = levels::LEVELS.iter().rev().filter(|l| gone(l.level));
                 let gates = gone.clone().filter(|l| !l.gates.starts_with("nothing"));
-                loss.brought = gates.map(|l| (l.level, l.gates)).collect();
+                loss.brought = gates.map(|l| l.gates).collect();
                 let crossed = gone.filter(|l| l.changes_metadata).map(|l| l.level);
                 loss.held = held(image, &crossed.collect::<Vec<_>>());
             } else {
                 let brought = BROUGHT.iter().rev();
                 let brought = brought.filter(|(name, level, _)| *name == &*change.feature && gone(*level));
-                loss.brought = brought.map(|&(_, level, what)| (level, what)).collect();
+                loss.brought = brought.map(|&(.., what)| what).collect();
                 // Kafka: FeaturesImage.isElrEnabled decides whether an image still writes the ELRs.
                 if *change.feature == *ELR_VERSION {
                     loss.held = held(image, &[23]);

@@ -1,4 +1,5 @@
-//! Whether the active controller would accept a change of feature levels, and which nodes block it.
+//! Whether the active controller would accept a change of feature levels or the retirement of a controller, which
+//! nodes block it, and whether the nodes would start on the target release.
 //!
 //! Follows `FeatureControlManager.updateFeatures` of 4.4.0 with `QuorumFeatures`, `ClusterControlManager` and, for
 //! kraft.version, `LeaderState`. Only registrations matter, not whether a node is alive. Kafka stops at the first
@@ -8,79 +9,136 @@
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
+mod advice;
+mod blocker;
 mod cluster;
+mod configs;
 mod decide;
 mod loss;
 mod remark;
 mod remedy;
 mod request;
+mod retire;
 
 #[cfg(test)]
 mod tests;
 
-pub use cluster::{Cluster, Given, Leader, LeaderSource, Local, Member, RangeSource, Ranges};
-pub use cluster::{StaticVoters, VoterSource};
+pub use advice::name_nodes;
+pub use blocker::{Blocker, BlockerCause, NodeStatus};
+pub use cluster::{Cluster, Given, Leader, Local, Member, RangeSource, Ranges, StaticVoters, VoterSource};
+pub use configs::{ConfigCheck, ConfigProblem};
 pub use decide::{Condition, KRAFT_UPGRADES, Reading, Refusal, Verdict, Who, decide};
 pub use loss::{Loss, gains, losses};
 pub use remark::{Remark, remarks};
 pub use remedy::{Action, Remedy, remedy};
 pub use request::{Change, Kind, RELEASE_VERSION, Request};
+pub use retire::{RetireKind, RetireOutcome, Retirement};
 
+use crate::analysis::admin_endpoints;
 use crate::image::State;
+use crate::kafka::features::KRAFT_VERSION;
 use crate::kafka::levels::{self, LevelText};
+use crate::log::ServerProperties;
+use crate::problem::{Command, Fix};
+use advice::Adviser;
+use serde::Serialize;
 
-/// What stock or patched Kafka answers.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Answer {
-    pub reading: Reading,
-    /// One per requested change, in request order.
-    pub verdicts: Vec<Verdict>,
-    /// The decommissioned controllers that were ignored, by ascending id.
-    pub skipped: Vec<i32>,
-    /// How to get the request accepted; `None` if it already is.
-    pub remedy: Option<Remedy>,
-}
-
-impl Answer {
-    /// Whether every change is accepted. One refusal fails the whole request.
-    pub fn accepted(&self) -> bool {
-        self.verdicts.iter().all(|v| v.refusals.is_empty())
-    }
-}
-
-impl Preflight {
-    /// Whether the first answer accepts the request.
-    pub fn accepted(&self) -> bool {
-        self.answers.first().is_none_or(Answer::accepted)
-    }
-
-    /// Whether Kafka accepts a change that then has no effect.
-    pub fn is_in_vain(&self) -> bool {
-        self.answers.iter().flat_map(|answer| &answer.verdicts).any(Verdict::is_in_vain)
-    }
-}
-
-#[derive(Clone, Debug, PartialEq)]
+/// The answer to a request.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Preflight {
+    /// Whether Kafka carries out the whole request, by the first of `readings`; null if records that could not be
+    /// applied may change a yes.
+    pub accepted: Option<bool>,
+    /// False if a voter would be retired, or a node would not start on the target release.
+    pub safe: bool,
+    #[serde(skip)]
     pub request: Request,
+    /// The cluster after the retirements.
     pub cluster: Cluster,
-    /// One per requested `Reading`; the first determines the result.
+    pub retirements: Vec<Retirement>,
+    /// One per requested variant of Kafka.
+    #[serde(rename = "readings")]
     pub answers: Vec<Answer>,
+    pub configs: ConfigCheck,
     /// One per downgraded feature.
     pub losses: Vec<Loss>,
     /// Notes for the operator that do not affect the decision.
+    #[serde(rename = "notes")]
     pub remarks: Vec<Remark>,
 }
 
+/// What stock or patched Kafka answers to the feature changes.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Answer {
+    pub reading: Reading,
+    /// Whether every change is accepted. One refusal fails the whole request.
+    pub accepted: bool,
+    /// One per requested change, in request order.
+    #[serde(rename = "changes")]
+    pub verdicts: Vec<Verdict>,
+    pub blockers: Vec<Blocker>,
+    /// The decommissioned controllers that were ignored, by ascending id.
+    pub skipped: Vec<i32>,
+    /// How to get the request accepted; null if it already is.
+    pub remedy: Option<Remedy>,
+    /// The remedy as instructions.
+    pub fixes: Vec<Fix>,
+    /// The commands that send the request afterwards; empty if they would fail or change nothing.
+    pub commands: Vec<Command>,
+}
+
+impl Preflight {
+    /// Whether the operator can go ahead.
+    pub fn is_yes(&self) -> bool {
+        self.accepted == Some(true) && self.safe
+    }
+
+    /// Whether kraft.version was asked for by name, from a release that accepts it and then ignores it.
+    pub fn has_no_effect(&self) -> bool {
+        let is_too_old = self.cluster.local.release.is_some_and(|release| release < KRAFT_UPGRADES);
+        self.request.release.is_none() && self.raises_kraft_version() && is_too_old
+    }
+
+    /// Whether the request turns a static quorum into a dynamic one.
+    pub fn raises_kraft_version(&self) -> bool {
+        let is_raise = |c: &Change| c.feature == KRAFT_VERSION && c.level == 1 && c.kind == Kind::Upgrade;
+        self.cluster.kraft_version == 0 && self.request.changes.iter().any(is_raise)
+    }
+}
+
 /// Checks whether a request would be accepted in this state.
-pub fn preflight(state: &State, request: &Request, given: &Given, readings: &[Reading]) -> Preflight {
-    let cluster = Cluster::of(state.image(), given);
-    let request = &request.of_tools(request.tools(cluster.local.release));
-    let answers = readings.iter().map(|&reading| answer(&cluster, request, reading)).collect();
-    let losses = losses(state.image(), &cluster, request);
-    let mut remarks = remarks(state.image(), &cluster, request);
-    remarks.extend(open_levels(&cluster, request, readings));
-    Preflight { request: request.clone(), cluster, answers, losses, remarks }
+///
+/// The first of `readings` determines the result. `files` are the nodes' `server.properties`, which are checked against
+/// the target release in place of the static configs that brokers reported.
+pub fn preflight(
+    state: &State,
+    request: &Request,
+    given: &Given,
+    readings: &[Reading],
+    files: &[ServerProperties],
+) -> Preflight {
+    let image = state.image();
+    let endpoints = &admin_endpoints(image);
+    let mut cluster = Cluster::of(image, given);
+    let request = request.of_tools(request.tools(cluster.local.release));
+    let retire = |&(kind, id): &(RetireKind, i32)| Retirement::decide(kind, id, &mut cluster, image, endpoints);
+    let retirements: Vec<Retirement> = request.retire.iter().map(retire).collect();
+    let adviser = Adviser { image, cluster: &cluster, request: &request, endpoints };
+    let answers: Vec<Answer> = readings.iter().map(|&reading| answer(&adviser, reading)).collect();
+    let configs = ConfigCheck::new(image, &cluster, &request, files);
+    let mut remarks = remarks(image, &cluster, &request);
+    remarks.extend(open_levels(&cluster, &request, readings));
+
+    let accepted = retirements.iter().all(Retirement::is_accepted) && answers.first().is_none_or(|a| a.accepted);
+    let safe = configs.refused.is_empty() && !retirements.iter().any(Retirement::is_unsafe);
+    let losses = losses(image, &cluster, &request);
+    let mut preflight =
+        Preflight { accepted: None, safe, request, cluster, retirements, answers, configs, losses, remarks };
+    let accepted = accepted && !preflight.has_no_effect();
+    preflight.accepted = (!accepted || state.unapplied().records == 0).then_some(accepted);
+    preflight
 }
 
 /// Reports the outcome for the other levels that an upcoming release may end up with.
@@ -104,20 +162,26 @@ fn open_levels(cluster: &Cluster, request: &Request, readings: &[Reading]) -> Op
         }
     });
     let others: Vec<_> = others.collect();
-    let words = format!("Kafka {} is not released, and its level may change: {}", levels::NEXT.0, others.join(", "));
-    (!others.is_empty()).then_some(Remark { name: "level-open", words, record: None })
+    let message = format!("Kafka {} is not released, and its level may change: {}", levels::NEXT.0, others.join(", "));
+    (!others.is_empty()).then_some(Remark { name: "level-open", message })
 }
 
-fn answer(cluster: &Cluster, request: &Request, reading: Reading) -> Answer {
+fn answer(adviser: &Adviser<'_>, reading: Reading) -> Answer {
+    let Adviser { image, cluster, request, .. } = *adviser;
     let verdicts = decide(cluster, &request.changes, reading);
-    let refused = verdicts.iter().any(|v| !v.refusals.is_empty());
-    let passed_over = |c: &&Member| reading == Reading::Patched && c.decommissioned;
-    let skipped = if cluster.controllers_count() {
-        let controllers = cluster.controllers.values();
-        let others = controllers.filter(|c| Some(c.id) != cluster.local.id());
-        others.filter(passed_over).map(|c| c.id).collect()
-    } else {
-        Vec::new()
-    };
-    Answer { reading, verdicts, skipped, remedy: refused.then(|| remedy(cluster, request, reading)) }
+    let accepted = verdicts.iter().all(|verdict| verdict.refusals.is_empty());
+    let skips = reading == Reading::Patched && cluster.controllers_count();
+    let skipped =
+        cluster.controllers.values().filter(|c| skips && c.decommissioned && Some(c.id) != cluster.local.id());
+    let remedy = (!accepted).then(|| remedy(cluster, request, reading));
+    Answer {
+        reading,
+        accepted,
+        blockers: blocker::find_blockers(image, cluster, &verdicts),
+        skipped: skipped.map(|controller| controller.id).collect(),
+        fixes: remedy.as_ref().map(|remedy| adviser.fixes(remedy, &verdicts)).unwrap_or_default(),
+        commands: adviser.commands(remedy.as_ref(), &verdicts),
+        verdicts,
+        remedy,
+    }
 }

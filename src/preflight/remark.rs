@@ -6,17 +6,16 @@ use crate::analysis::MIN_ISR;
 use crate::image::{Image, Resource};
 use crate::kafka::features::{self, ELR_VERSION};
 use crate::kafka::levels::{CONTROLLERS_UNREGISTER, LevelText, METADATA_VERSION};
-use crate::source::RecordRef;
 use crate::text::Thousands;
+use serde::Serialize;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Remark {
     /// The identifier used in JSON output.
     pub name: &'static str,
     /// The message, as one sentence.
-    pub words: String,
-    /// The record that it is about.
-    pub record: Option<RecordRef>,
+    pub message: String,
 }
 
 impl Remark {
@@ -44,65 +43,60 @@ const FIRST_OF_4: i16 = 22;
 /// What an operator should know about the request and this cluster.
 pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remark> {
     let mut all = Vec::new();
-    let mut add = |name, record, words: String| {
-        all.push(Remark { name, words, record });
-    };
+    let mut add = |name, message| all.push(Remark { name, message });
     if let Some(missing) = image.log().missing() {
         let place = &missing.place;
-        let words = format!("missing records may change the answer ({place}: {})", missing.summary);
-        add("records-missing", None, words + "; check a complete copy");
+        let message = format!("missing records may change the answer ({place}: {})", missing.summary);
+        add("records-missing", message + "; check a complete copy");
     }
     let at_level = LevelText(cluster.metadata_version.unwrap_or(0));
     if cluster.metadata_version.is_some_and(|level| {
         let (min, max) = range(&cluster.local.ranges, METADATA_VERSION);
         !(min..=max).contains(&level)
     }) {
-        let words =
+        let message =
             format!("the release of the active controller does not start at the current metadata.version {at_level}");
-        add("finalised-out-of-range", image.features().record(METADATA_VERSION), words);
+        add("finalised-out-of-range", message);
     }
     if cluster.metadata_version.is_some() && !cluster.controllers_count() {
-        let words = format!(
+        let message = format!(
             "controllers do not register at metadata.version {at_level}, so Kafka does not check them: make sure that \
              each runs the new release"
         );
-        add("controllers-not-checked", None, words);
+        add("controllers-not-checked", message);
     }
     let is_live = |id: &i32| cluster.live_voters.as_ref().is_some_and(|ids| ids.contains(id));
     for controller in cluster.controllers.values() {
-        let (id, record) = (controller.id, controller.registration);
+        let id = controller.id;
         if controller.permissive() && !controller.decommissioned {
-            let words = format!(
+            let message = format!(
                 "controller {id} claims to support every level up to 32767, so it blocks nothing, whatever it runs"
             );
-            add("open-ranges", record, words);
+            add("open-ranges", message);
         }
         if !controller.decommissioned {
             continue;
         }
         if is_live(&id) {
-            let words = format!(
+            let message = format!(
                 "controller {id} is decommissioned but still a voter: patched Kafka may accept a level that it can't \
                  read"
             );
-            add("decommissioned-voter", record, words);
+            add("decommissioned-voter", message);
         }
         if cluster.static_voters.ids.contains(&id) {
-            let words = format!("controller {id} is decommissioned but still in controller.quorum.voters");
-            add("decommissioned-static-voter", record, words);
+            let message = format!("controller {id} is decommissioned but still in controller.quorum.voters");
+            add("decommissioned-static-voter", message);
         }
         if controller.ranges.is_empty() {
-            let words = format!(
+            let message = format!(
                 "controller {id} is decommissioned and lists no levels, so stock Kafka treats every feature as 0 to 0"
             );
-            add("decommissioned-without-levels", record, words);
+            add("decommissioned-without-levels", message);
         }
         if cluster.metadata_version >= Some(CONTROLLERS_UNREGISTER) {
-            let words = format!(
-                "controller {id} is decommissioned and can be removed now: kafka-cluster.sh unregister-controller \
-                 --id {id}"
-            );
-            add("decommissioned-remains", record, words);
+            let message = format!("controller {id} is decommissioned, and can be unregistered now");
+            add("decommissioned-remains", message);
         }
     }
     let members = [("broker", &cluster.brokers), ("controller", &cluster.controllers)];
@@ -111,7 +105,6 @@ pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remar
             for name in &member.repeated {
                 add(
                     "repeated-feature",
-                    member.registration,
                     format!("{word} {} lists {name} more than once: the last entry wins", member.id),
                 );
             }
@@ -121,7 +114,6 @@ pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remar
         if change.level == 0 && change.kind == Kind::Upgrade {
             add(
                 "tool-refuses",
-                None,
                 format!("kafka-features.sh refuses {}=0 as an upgrade: use its downgrade", change.feature),
             );
         }
@@ -137,7 +129,6 @@ pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remar
                 let (key, topic) = (first.key, &first.resource.name);
                 add(
                     "refused-topic-config",
-                    Some(first.record),
                     format!(
                         "{key} of topic {topic} {others} brokers of the newest 4.x do not start: `audit --rule \
                          refused-topic-config` lists them"
@@ -147,13 +138,12 @@ pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remar
         }
         let enables = *change.feature == *ELR_VERSION && change.level > 0;
         if enables && cluster.level(ELR_VERSION) == 0 {
-            add("writes-min-isr", None, elr_words(image));
+            add("writes-min-isr", describe_elr_changes(image));
         }
         let known = *change.feature == *METADATA_VERSION || features::feature(&change.feature).is_some();
         if !known && cluster.level(&change.feature) != 0 {
             add(
                 "unknown-feature",
-                image.features().record(&change.feature),
                 format!("no known release has {}: this build of Kafka may behave differently", change.feature),
             );
         }
@@ -163,7 +153,7 @@ pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remar
 
 /// Describes the config changes that Kafka makes when eligible leader replicas are enabled.
 // Kafka: ConfigurationControlManager.maybeGenerateElrSafetyRecords.
-fn elr_words(image: &Image) -> String {
+fn describe_elr_changes(image: &Image) -> String {
     let configs = image.configs();
     let has = |name: &str| {
         let resource = Resource { kind: BROKER, name: name.into() };

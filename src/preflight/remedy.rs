@@ -4,19 +4,23 @@
 //! actions to a simulated cluster.
 
 use super::cluster::{Cluster, Member, ranges_of};
-use super::decide::{Reading, Refusal, Verdict, Who, decide};
+use super::decide::{KRAFT_UPGRADES, Reading, Refusal, Verdict, Who, decide};
 use super::request::{Change, Kind, Request};
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::kafka::releases::Release;
+use serde::Serialize;
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 /// One step of a remedy.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(tag = "action", rename_all = "kebab-case", rename_all_fields = "camelCase")]
 pub enum Action {
     /// Run a node on this release or later. It registers again, which clears a decommission.
+    #[serde(rename = "run-release")]
     Run {
+        #[serde(rename = "node")]
         who: Who,
         /// The oldest suitable release.
         release: Release,
@@ -42,6 +46,7 @@ pub enum Action {
         id: i32,
     },
     /// Decommission a controller (patched Kafka only).
+    #[serde(rename = "decommission-controller")]
     Decommission {
         /// Its `node.id`.
         id: i32,
@@ -50,23 +55,25 @@ pub enum Action {
     LeaveStaticVoters { id: i32 },
     /// Request a change with a different upgrade type.
     AskAs {
-        feature: Arc<str>,
+        feature: String,
         /// The upgrade type to use instead.
         kind: Kind,
     },
     /// Also request this level, earlier or in the same request.
-    AskAlso { feature: Arc<str>, level: i16 },
+    AskAlso { feature: String, level: i16 },
     /// Drop this feature from the request.
-    LeaveOut { feature: Arc<str> },
+    LeaveOut { feature: String },
 }
 
 /// What makes a request pass.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Remedy {
     /// The required actions, in order. Empty if there is no remedy.
     pub actions: Vec<Action>,
     /// The features that stay refused regardless, with the reason.
-    pub stuck: Vec<(Arc<str>, Refusal)>,
+    #[serde(skip)]
+    pub stuck: Vec<(String, Refusal)>,
 }
 
 /// Finds the actions that make stock or patched Kafka accept a request.
@@ -186,7 +193,7 @@ fn about_request(verdicts: &[Verdict], request: &Request) -> Vec<Action> {
         }
         for refusal in &verdict.refusals {
             if let Refusal::Requires { feature, level, .. } = refusal {
-                let feature: Arc<str> = (*feature).into();
+                let feature: String = (*feature).into();
                 // Keep only the highest required level.
                 actions
                     .retain(|a| !matches!(a, Action::AskAlso { feature: f, level: l } if *f == feature && l <= level));
@@ -207,6 +214,10 @@ fn about_nodes(cluster: &Cluster, changes: &[Change], verdicts: &[Verdict], read
         match refusal {
             Refusal::Unsupported { who, .. } => {
                 blocked.insert(*who);
+            }
+            // One that is also decommissioned leaves the voters instead.
+            Refusal::VoterTooOld { id } if !missing.contains(&(*id, true)) => {
+                blocked.insert(Who::Controller(*id));
             }
             Refusal::NotRegistered { id, decommissioned } => {
                 missing.insert((*id, *decommissioned));
@@ -253,7 +264,11 @@ fn fitting(cluster: &Cluster, changes: &[Change]) -> Option<Release> {
         .chain([(KRAFT_VERSION, cluster.kraft_version)]);
     let wanted = changes.iter().map(|c| (&*c.feature, c.level));
     let all: Vec<(&str, i16)> = finalised.chain(wanted).collect();
-    levels::with_next().map(|(release, _)| release).find(|&release| {
+    // A leader before 4.1 ignores kraft.version, which is fine if a release merely implies it.
+    let raises_kraft = changes.iter().any(|c| c.feature == KRAFT_VERSION && c.level > cluster.kraft_version)
+        && (cluster.local.release >= Some(KRAFT_UPGRADES) || changes.iter().all(|c| c.feature != METADATA_VERSION));
+    let releases = levels::with_next().map(|(release, _)| release);
+    releases.filter(|release| !raises_kraft || *release >= KRAFT_UPGRADES).find(|&release| {
         let supports = |&(name, level): &(&str, i16)| {
             let (min, max) = features::supported_range(name, release).unwrap_or((0, 0));
             (min..=max).contains(&level)
@@ -263,6 +278,11 @@ fn fitting(cluster: &Cluster, changes: &[Change]) -> Option<Release> {
 }
 
 impl Remedy {
+    /// Whether an upgrade was requested that is in fact a downgrade.
+    pub fn turns_into_downgrade(&self) -> bool {
+        self.actions.iter().any(|action| matches!(action, Action::AskAs { kind, .. } if *kind != Kind::Upgrade))
+    }
+
     /// The requested changes after applying the actions.
     pub fn request(&self, request: &Request) -> Vec<Change> {
         let mut changes = request.changes.clone();
@@ -272,22 +292,6 @@ impl Remedy {
 }
 
 impl Action {
-    /// The identifier used in JSON output.
-    pub fn name(&self) -> &'static str {
-        match self {
-            Self::Run { .. } => "run-release",
-            Self::FinishMigration => "finish-migration",
-            Self::RaiseFirst { .. } => "raise-first",
-            Self::UnregisterBroker { .. } => "unregister-broker",
-            Self::UnregisterController { .. } => "unregister-controller",
-            Self::Decommission { .. } => "decommission-controller",
-            Self::LeaveStaticVoters { .. } => "leave-static-voters",
-            Self::AskAs { .. } => "ask-as",
-            Self::AskAlso { .. } => "ask-also",
-            Self::LeaveOut { .. } => "leave-out",
-        }
-    }
-
     /// Simulates the action on the cluster and the request.
     pub(super) fn apply(&self, cluster: &mut Cluster, changes: &mut Vec<Change>) {
         match self {

@@ -1,15 +1,18 @@
 //! A feature update request: target levels and upgrade types.
 
+use super::retire::RetireKind;
 use crate::kafka::features::FEATURES;
 use crate::kafka::levels::{self, Level, METADATA_VERSION};
 use crate::kafka::releases::Release;
 use crate::text::named;
+use serde::Serialize;
 use std::fmt;
-use std::sync::Arc;
 
 named! {
     /// The permitted direction of a change (`FeatureUpdate.UpgradeType`).
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+    #[cfg_attr(test, derive(schemars::JsonSchema))]
+    #[serde(rename_all = "kebab-case")]
     pub enum Kind {
         /// Up only.
         Upgrade = "upgrade",
@@ -21,9 +24,10 @@ named! {
 }
 
 /// A feature and its target level.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Change {
-    pub feature: Arc<str>,
+    pub feature: String,
     pub level: i16,
     pub kind: Kind,
 }
@@ -32,12 +36,16 @@ pub struct Change {
 pub const RELEASE_VERSION: Release = Release::new(4, 0);
 
 /// Changes that are requested together.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Request {
+    /// Controllers to retire, in this order and before the changes.
+    pub retire: Vec<(RetireKind, i32)>,
     /// At most one per feature.
     pub changes: Vec<Change>,
     /// The release that they represent, when one was named.
     pub release: Option<&'static Level>,
+    /// That release as it was spelled: `4.4` or `4.4-IV2`.
+    pub version: Option<String>,
     /// The candidate levels of an upcoming release whose level is not final.
     pub open: &'static [i16],
 }
@@ -70,6 +78,7 @@ impl Request {
                 )));
             }
             let mut request = named(word).map(|level| Self::release(level, kind))?;
+            request.version = Some(word.clone());
             let (next, levels) = levels::NEXT;
             if word.parse() == Ok(next) && levels::level_named(word).is_none() {
                 request.open = levels;
@@ -85,7 +94,7 @@ impl Request {
             }
             changes.push(change);
         }
-        Ok(Self { changes, release: None, open: &[] })
+        Ok(Self { changes, ..Self::default() })
     }
 
     /// The request as the tools of the given release would send it: before 4.0, `upgrade --metadata` sets only
@@ -118,7 +127,8 @@ impl Request {
         Self {
             changes: std::iter::once(change(METADATA_VERSION, level.level)).chain(others).collect(),
             release: Some(level),
-            open: &[],
+            version: Some(level.name.to_owned()),
+            ..Self::default()
         }
     }
 }

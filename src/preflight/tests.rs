@@ -37,7 +37,7 @@ fn cluster(level: i16) -> Cluster {
         brokers: [on_44(4)].into(),
         controllers: [on_44(1), on_44(2), on_44(3)].into(),
         local: Local {
-            leader: Some(Leader { id: 1, epoch: Epoch(1), source: LeaderSource::QuorumState }),
+            leader: Some(Leader { id: 1, epoch: Epoch(1) }),
             release: Some(R44),
             ranges: ranges_of(R44),
             source: RangeSource::Given,
@@ -235,7 +235,7 @@ fn kraft_version_goes_up_once() {
 }
 
 fn remedy_of(cluster: &Cluster, changes: Vec<Change>, reading: Reading) -> Remedy {
-    let request = Request { changes, release: None, open: &[] };
+    let request = Request { changes, ..Request::default() };
     remedy(cluster, &request, reading)
 }
 

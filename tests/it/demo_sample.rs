@@ -4,8 +4,9 @@ use crate::cli::{codes, items, json_of, kraftlens};
 use crate::demo;
 use crate::support::{samples, walk};
 use serde_json::Value;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
+use std::path::PathBuf;
 
 const DEMO: &str = "sample-snapshots/demo";
 
@@ -13,15 +14,17 @@ const DEMO: &str = "sample-snapshots/demo";
 fn the_sample_is_what_the_script_writes() {
     let dir = samples().join("demo");
     let on_disk = || walk(&dir).into_iter().filter(|path| !path.ends_with("README.md"));
-    if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
+    let files = demo::files(demo::SAMPLE);
+    let is_current = || {
+        let read = |path: PathBuf| (path.strip_prefix(&dir).unwrap().to_owned(), fs::read(&path).unwrap());
+        on_disk().map(read).collect::<BTreeMap<_, _>>() == files
+    };
+    // Other tests are reading the sample, so leave it alone unless it is stale.
+    if !is_current() && std::env::var_os("KRAFTLENS_REWRITE").is_some() {
         on_disk().for_each(|path| fs::remove_file(path).unwrap());
         demo::write(demo::SAMPLE, &dir);
     }
-    let files = demo::files(demo::SAMPLE);
-    assert_eq!(on_disk().collect::<Vec<_>>(), files.keys().map(|path| dir.join(path)).collect::<Vec<_>>());
-    for (path, bytes) in &files {
-        assert!(fs::read(dir.join(path)).unwrap() == *bytes, "{} is stale: set KRAFTLENS_REWRITE=1", path.display());
-    }
+    assert!(is_current(), "the sample is stale: run this test with KRAFTLENS_REWRITE=1");
     assert!(files.values().map(Vec::len).sum::<usize>() < 3_000_000);
 }
 

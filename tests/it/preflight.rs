@@ -3,7 +3,8 @@
 use crate::cli::{arg, kraftlens};
 use crate::made;
 use crate::support::{project, samples};
-use serde_json::Value;
+use kraftlens::record::{RecordBuilder, fields, record};
+use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
 /// What the command answers in JSON, which has to agree with its exit status.
@@ -13,7 +14,7 @@ fn answer(path: &Path, words: &[&str]) -> Value {
     let ran = kraftlens(&args);
     let answer: Value =
         serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{args:?}: {e}: {}{}", ran.out, ran.err));
-    let refused = i32::from(answer["accepted"] != true);
+    let refused = i32::from(answer["accepted"] != true || answer["safe"] != true);
     assert_eq!(ran.status, refused, "{args:?}: {}", ran.err);
     answer
 }
@@ -33,23 +34,26 @@ fn blockers(answer: &Value, reading: usize) -> Vec<(String, i64, i64)> {
     let refusals = &answer["readings"][reading]["changes"][0]["refusals"];
     let of = |refusal: &Value| {
         let node = &refusal["node"];
-        let max = refusal["range"]["max"].as_i64().unwrap_or(-1);
-        (node["role"].as_str().unwrap().to_owned(), node["id"].as_i64().unwrap(), max)
+        // A voter without a registration is named by its id alone.
+        let (role, id) =
+            if node.is_null() { ("controller", &refusal["id"]) } else { (node["role"].as_str().unwrap(), &node["id"]) };
+        let max = refusal["range"][1].as_i64().unwrap_or(-1);
+        (role.to_owned(), id.as_i64().unwrap(), max)
     };
     refusals.as_array().unwrap().iter().map(of).collect()
 }
 
 /// The commands that help, without the words that say how the cluster is reached.
 fn commands(answer: &Value, reading: usize) -> Vec<String> {
-    let actions = &answer["readings"][reading]["remedy"]["steps"];
-    let actions = actions.as_array().unwrap().iter();
-    let bare = |command: &str| {
-        let mut words = command.split(' ').collect::<Vec<_>>();
-        let at = words.iter().position(|word| *word == "--bootstrap-server").unwrap();
-        words.drain(at..at + 2);
-        words.join(" ")
-    };
-    actions.filter_map(|a| a["command"].as_str()).map(bare).collect()
+    let fixes = answer["readings"][reading]["fixes"].as_array().unwrap();
+    fixes.iter().filter_map(|fix| bare(&fix["command"])).collect()
+}
+
+fn bare(command: &Value) -> Option<String> {
+    let mut words: Vec<_> = command["argv"].as_array()?.iter().map(|word| word.as_str().unwrap()).collect();
+    let at = words.iter().position(|word| word.starts_with("--bootstrap-")).unwrap();
+    words.drain(at..at + 2);
+    Some(words.join(" "))
 }
 
 fn case(name: &str) -> PathBuf {
@@ -87,11 +91,10 @@ fn the_two_readers_agree_with_the_readme_of_the_marked_samples() {
     assert_eq!(commands(&stale, 1), ["kafka-cluster.sh decommission-controller --controller-id 3000"]);
     let option_a = answer(&marked.join("option-a"), &["metadata.version=26"]);
     let skipped = &option_a["readings"][1]["skipped"];
-    assert_eq!(skipped[0]["id"], 3000);
-    assert_eq!(skipped[0]["originOffset"], 4999);
+    assert_eq!(*skipped, json!([3000]));
     let bare = answer(&marked.join("bare-mark"), &["metadata.version=26"]);
-    let range = &bare["readings"][0]["changes"][0]["refusals"][0]["range"];
-    assert_eq!(range["listed"], false);
+    let blocker = &bare["readings"][0]["blockers"][0];
+    assert_eq!((&blocker["node"]["id"], &blocker["range"]), (&json!(3000), &Value::Null));
 }
 
 #[test]
@@ -100,21 +103,21 @@ fn a_marked_static_voter_blocks_the_rule_even_where_stock_passes() {
     // Static voters by the LeaderChange records: 3001, 3002, 3003.
     let log = answer(&marked.join("static-quorum-log"), &["metadata.version=22"]);
     assert_eq!(readings(&log), (true, false));
-    assert_eq!(log["staticVoters"]["ids"], serde_json::json!([3001, 3002, 3003]));
-    assert_eq!(log["staticVoters"]["from"], "leader-change");
-    assert_eq!(log["decidedBy"]["id"], 3002);
+    assert_eq!(log["cluster"]["staticVoters"]["ids"], json!([3001, 3002, 3003]));
+    assert_eq!(log["cluster"]["staticVoters"]["source"], "leader-change");
+    assert_eq!(log["cluster"]["activeController"]["leader"]["id"], 3002);
     assert_eq!(blockers(&log, 1), [("controller".to_owned(), 3003, -1)]);
-    let action = &log["readings"][1]["remedy"]["steps"][0];
+    let action = &log["readings"][1]["remedy"]["actions"][0];
     assert_eq!(action["action"], "leave-static-voters");
     // Before it was marked again, its registration counted: the first mark stood from 7 to 11.
     let clear = answer(&marked.join("static-quorum-log"), &["metadata.version=22", "--at", "11"]);
-    assert_eq!(clear["readings"][1]["skipped"], serde_json::json!([]));
+    assert_eq!(clear["readings"][1]["skipped"], json!([]));
     // Also for the recommended form, when flags put the id back.
     let both = marked.join("option-a-and-g");
     for flags in [["--voters", "3000,3001"], ["--voters", "3000@a:9093,3001@b:9093"]] {
         let answer = answer(&both, &[&["metadata.version=26"][..], &flags[..]].concat());
         assert_eq!(readings(&answer), (true, false));
-        assert_eq!(answer["staticVoters"]["from"], "voters-flag");
+        assert_eq!(answer["cluster"]["staticVoters"]["source"], "named");
     }
     let temp = tempfile::tempdir().unwrap();
     let config = temp.path().join("server.properties");
@@ -136,14 +139,13 @@ fn controllers_that_left_block_and_nothing_else_does() {
         let expected: Vec<_> = [3, 4, 5].map(|id| ("controller".to_owned(), id, 19)).into();
         assert_eq!(blockers(&answer, 0), expected);
         assert_eq!(blockers(&answer, 1), expected);
-        let first = &answer["readings"][0]["changes"][0]["refusals"][0];
-        assert_eq!(first["originOffset"], 4);
-        assert_eq!(first["originTime"], "2024-01-01T00:00:00.500Z");
-        assert_eq!(first["node"]["endpoints"][0], "ctl-3.example:9093");
-        assert_eq!(first["node"]["voter"], false);
+        let first = &answer["readings"][0]["blockers"][0];
+        assert_eq!(first["registered"], json!({"offset": 4, "time": "2024-01-01T00:00:00.500Z", "isExact": true}));
+        assert_eq!(first["endpoints"][0], "ctl-3.example:9093");
+        assert_eq!(first["status"], "not-a-voter");
         // Below 33 no record removes a registration: only newer software changes it.
         assert!(commands(&answer, 0).is_empty());
-        let actions = &answer["readings"][0]["remedy"]["steps"];
+        let actions = &answer["readings"][0]["remedy"]["actions"];
         assert_eq!(actions.as_array().unwrap().len(), 3);
         assert_eq!(actions[0]["action"], "run-release");
     }
@@ -159,13 +161,12 @@ fn brokers_that_are_gone_block() {
     let answer = answer(&case, &["3.7"]);
     let expected: Vec<_> = [1002, 1003].map(|id| ("broker".to_owned(), id, 14)).into();
     assert_eq!(blockers(&answer, 0), expected);
-    assert_eq!(answer["controllersChecked"], false);
+    assert_eq!(answer["notes"][0]["name"], "controllers-not-checked");
     assert_eq!(
         commands(&answer, 0),
         ["kafka-cluster.sh unregister --id 1002", "kafka-cluster.sh unregister --id 1003"]
     );
-    let actions = &answer["readings"][0]["remedy"]["steps"];
-    let words = |n: usize| actions[n]["what"].as_str().unwrap();
+    let words = |n: usize| answer["readings"][0]["fixes"][n]["action"].as_str().unwrap();
     assert!(words(0).contains("no replica"), "{}", words(0));
     assert!(words(1).contains("2 replicas"), "{}", words(1));
 }
@@ -176,7 +177,7 @@ fn brokers_of_a_stopped_cluster_are_not_to_be_unregistered() {
     let sample = samples().join("kafka-4.3.1-dynamic/controller-3001");
     let answer = answer(&sample, &["4.4"]);
     assert_eq!(readings(&answer), (false, false));
-    let actions = answer["readings"][0]["remedy"]["steps"].as_array().unwrap();
+    let actions = answer["readings"][0]["remedy"]["actions"].as_array().unwrap();
     let actions: Vec<_> = actions.iter().map(|a| a["action"].as_str().unwrap()).collect();
     assert_eq!(actions, ["run-release"; 6]);
 }
@@ -190,18 +191,21 @@ fn a_level_that_was_raised_too_early_can_be_lowered() {
         assert_eq!(readings(&upgrade), (false, false));
         let refusal = &upgrade["readings"][0]["changes"][0]["refusals"][0];
         assert_eq!(refusal["reason"], "lowers");
-        assert_eq!(upgrade["readings"][0]["remedy"]["steps"][0]["action"], "ask-as");
+        assert_eq!(upgrade["readings"][0]["remedy"]["actions"][0]["action"], "ask-as");
+        // No downgrade command before the operator has seen the losses.
+        assert_eq!(upgrade["readings"][0]["commands"], json!([]));
+        assert!(upgrade["readings"][0]["fixes"][0]["action"].as_str().unwrap().contains("--downgrade"));
         let downgrade = answer(&case, &["metadata.version=19", "--downgrade"]);
         assert_eq!(readings(&downgrade), (true, true));
         // Level 20 brought nothing.
         let loss = &downgrade["losses"][0];
         assert_eq!(loss["feature"], "metadata.version");
-        assert_eq!(loss["brought"], serde_json::json!([]));
+        assert_eq!(loss["brought"], json!([]));
         let far = answer(&case, &["metadata.version=16", "--downgrade", "--unsafe"]);
         let refusal = &far["readings"][0]["changes"][0]["refusals"][0];
         assert_eq!(refusal["reason"], "crosses-change");
-        let stuck = far["readings"][0]["remedy"]["stuck"][0].as_str().unwrap();
-        assert!(stuck.contains("3.7-IV2 (17)"), "{stuck}");
+        assert_eq!(refusal["level"], 17);
+        assert_eq!(far["readings"][0]["remedy"]["actions"], json!([]));
     }
 }
 
@@ -210,10 +214,9 @@ fn a_level_that_was_raised_too_early_can_be_lowered() {
 fn a_migration_does_not_decide() {
     let waits = answer(&case("BR-52-migration-that-waits"), &["metadata.version=19"]);
     assert_eq!(readings(&waits), (true, true));
-    assert_eq!(waits["controllersChecked"], true);
+    assert_eq!(waits["notes"], json!([]));
     let left = answer(&case("BR-54-migration-left-a-broker"), &["metadata.version=14"]);
     assert_eq!(readings(&left), (true, true));
-    assert_eq!(left["controllersChecked"], false);
     assert_eq!(left["notes"][0]["name"], "controllers-not-checked");
 }
 
@@ -222,7 +225,7 @@ fn a_migration_does_not_decide() {
 fn a_migration_is_finished_before_kafka_4() {
     let first = |path: &Path| {
         let answer = answer(path, &["4.0"]);
-        answer["readings"][0]["remedy"]["steps"][0]["action"].clone()
+        answer["readings"][0]["remedy"]["actions"][0]["action"].clone()
     };
     assert_eq!(first(&case("BR-52-migration-that-waits")), "finish-migration");
     assert_eq!(first(&samples().join("kafka-3.9.2-static/controller-3001")), "run-release");
@@ -233,7 +236,7 @@ fn a_migration_is_finished_before_kafka_4() {
 fn what_has_no_effect_is_no_yes() {
     let conditions = |sample: &str| {
         let answer = answer(&samples().join(sample), &["kraft.version=1"]);
-        (answer["accepted"].clone(), answer["readings"][0]["changes"][0]["conditions"][0]["name"].clone())
+        (answer["accepted"].clone(), answer["readings"][0]["changes"][0]["conditions"][0].clone())
     };
     assert_eq!(conditions("kafka-3.9.2-static/controller-3001"), (false.into(), "no-effect".into()));
     assert_eq!(conditions("kafka-4.3.1-dynamic/controller-3001"), (true.into(), Value::Null));
@@ -243,16 +246,16 @@ fn what_has_no_effect_is_no_yes() {
 fn the_answer_says_whose_software_decides() {
     let four = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let registered = answer(&four, &["4.4"]);
-    assert_eq!(registered["decidedBy"]["rangesFrom"], "registration");
-    assert_eq!(registered["decidedBy"]["release"], "4.4");
+    assert_eq!(registered["cluster"]["activeController"]["source"], "registration");
+    assert_eq!(registered["cluster"]["activeController"]["release"], "4.4");
     let given = answer(&four, &["4.4", "--release", "4.3"]);
-    assert_eq!(given["decidedBy"]["rangesFrom"], "release-flag");
+    assert_eq!(given["cluster"]["activeController"]["source"], "given");
     let blocker = &given["readings"][0]["changes"][0]["refusals"][0];
     assert_eq!(blocker["node"]["role"], "active-controller");
     let lone = samples().join("marked-controllers/option-a");
     let newest = answer(&lone, &["metadata.version=25"]);
-    assert_eq!(newest["decidedBy"]["rangesFrom"], "newest-release");
-    assert_eq!(newest["decidedBy"]["id"], Value::Null);
+    assert_eq!(newest["cluster"]["activeController"]["source"], "controllers");
+    assert_eq!(newest["cluster"]["activeController"]["leader"]["id"], Value::Null);
     let stock = answer(&lone, &["metadata.version=26", "--reading", "patched"]);
     assert_eq!(stock["accepted"], true);
     assert_eq!(stock["readings"].as_array().unwrap().len(), 1);
@@ -262,7 +265,7 @@ fn the_answer_says_whose_software_decides() {
 #[test]
 fn an_old_cluster_goes_up_in_steps_and_by_its_own_software() {
     let actions = |answer: &Value| {
-        let actions = answer["readings"][0]["remedy"]["steps"].as_array().unwrap().iter();
+        let actions = answer["readings"][0]["remedy"]["actions"].as_array().unwrap().iter();
         actions.map(|action| action["action"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
     };
     let old = case("KF-04-level-too-old-for-the-software");
@@ -271,9 +274,9 @@ fn an_old_cluster_goes_up_in_steps_and_by_its_own_software() {
     assert_eq!(commands(&four, 0), ["kafka-features.sh upgrade --metadata 3.9"]);
     assert!(!actions(&answer(&old.join("level-7"), &["4.0"])).contains(&"raise-first".to_owned()));
     let scram = answer(&case("NB-08-scram-below-its-level").join("too-old"), &["3.7"]);
-    assert_eq!((&scram["accepted"], &scram["decidedBy"]["release"]), (&true.into(), &"3.7".into()));
-    assert_eq!(scram["decidedBy"]["rangesFrom"], "brokers");
-    assert!(scram["command"].as_str().unwrap().ends_with(" upgrade --metadata 3.7"), "{}", scram["command"]);
+    assert_eq!((&scram["accepted"], &scram["cluster"]["activeController"]["release"]), (&true.into(), &"3.7".into()));
+    assert_eq!(scram["cluster"]["activeController"]["source"], "brokers");
+    assert_eq!(bare(&scram["readings"][0]["commands"][0]).unwrap(), "kafka-features.sh upgrade --metadata 3.7");
 }
 
 #[test]
@@ -305,12 +308,12 @@ fn the_answer_fits_a_screen() {
         let mut args = vec!["preflight", arg(&path)];
         args.extend(words);
         let out = kraftlens(&args).out;
-        assert!(words.contains(&"--all") || out.lines().count() <= 15, "{out}");
+        assert!(words.contains(&"-v") || out.lines().count() <= 15, "{out}");
         out
     };
     insta::assert_snapshot!("stale", text("stale-unmarked", &["metadata.version=26"]));
     insta::assert_snapshot!("differs", text("option-a", &["metadata.version=26"]));
-    insta::assert_snapshot!("static", text("static-quorum-log", &["4.1", "--all"]));
+    insta::assert_snapshot!("static", text("static-quorum-log", &["4.1", "-v"]));
     insta::assert_snapshot!("down", text("static-quorum-log", &["3.7", "--downgrade"]));
 }
 
@@ -359,7 +362,10 @@ fn the_level_of_a_release_in_the_making_is_open() {
         let answer = answer(&path, words);
         let remarks = answer["notes"].as_array().unwrap().clone();
         let open = remarks.into_iter().find(|remark| remark["name"] == "level-open");
-        (answer["changes"][0]["to"].clone(), open.map(|remark| remark["summary"].as_str().unwrap().to_owned()))
+        (
+            answer["readings"][0]["changes"][0]["level"].clone(),
+            open.map(|remark| remark["message"].as_str().unwrap().to_owned()),
+        )
     };
     let (to, others) = open(&["4.5", "--release", "4.5"]);
     assert_eq!(to, 35);
@@ -367,4 +373,145 @@ fn the_level_of_a_release_in_the_making_is_open() {
     assert!(others.contains("4.4-IV2 (33)") && others.contains("4.5-IV0 (34)"), "{others}");
     assert_eq!(open(&["4.5-IV0"]), (34.into(), None));
     assert_eq!(open(&["4.4"]).1, None);
+}
+
+/// Registers with the ranges of Kafka 3.9 (level 21) or 4.0 (level 25).
+fn old_node(role: &str, id: i32, level: i16) -> RecordBuilder {
+    let release = kraftlens::kafka::levels::first_release(level).unwrap();
+    let range =
+        |(name, min, max)| fields().set("Name", name).set("MinSupportedVersion", min).set("MaxSupportedVersion", max);
+    let features: Vec<_> = kraftlens::kafka::features::supported_ranges(release).map(range).collect();
+    let version = if role == "Broker" { 5 } else { 0 };
+    record(&format!("Register{role}Record"), version).set(&format!("{role}Id"), id).set("Features", features)
+}
+
+/// A static quorum of controller 1 at metadata.version 3.9-IV0, with these brokers.
+fn static_quorum(level: i16, brokers: Vec<RecordBuilder>) -> tempfile::TempDir {
+    let dir = tempfile::tempdir().unwrap();
+    let leader = record("LeaderChangeMessage", 0).set("LeaderId", 1).set("Voters", [fields().set("VoterId", 1)]);
+    let records = [leader, made::feature("metadata.version", 21), old_node("Controller", 1, level)];
+    made::write(dir.path(), &[&records[..], &brokers].concat());
+    dir
+}
+
+/// Kafka 4.0.1 accepts `upgrade --release-version 4.0` on a static quorum, and reaches 4.0-IV3.
+#[test]
+fn a_release_is_accepted_although_kraft_version_stays() {
+    let dir = static_quorum(25, vec![old_node("Broker", 2, 25)]);
+    let release = answer(dir.path(), &["4.0"]);
+    assert_eq!(release["accepted"], true);
+    assert_eq!(
+        bare(&release["readings"][0]["commands"][0]).unwrap(),
+        "kafka-features.sh upgrade --release-version 4.0"
+    );
+    assert_eq!(answer(dir.path(), &["kraft.version=1"])["accepted"], false);
+}
+
+#[test]
+fn an_unknown_leader_runs_what_the_voters_registered() {
+    let sample = samples().join("marked-controllers/option-a-and-g");
+    let answer = answer(&sample, &["mirror.version=1"]);
+    assert_eq!(answer["cluster"]["activeController"]["release"], "4.3");
+    assert!(!kraftlens(["preflight", arg(&sample), "mirror.version=1", "-v"]).out.contains("4.4"));
+}
+
+// KF-25
+#[test]
+fn every_voter_needs_4_1_for_a_dynamic_quorum() {
+    let case = case("KF-25-the-whole-way-to-a-dynamic-quorum");
+    for input in ["one-runs-3.7", "one-runs-3.9"] {
+        let actions = &answer(&case.join(input), &["kraft.version=1"])["readings"][0]["remedy"]["actions"];
+        let upgrade = json!({"action": "run-release", "node": {"role": "controller", "id": 9}, "release": "4.1"});
+        assert_eq!(*actions, json!([upgrade]), "{input}");
+    }
+    let ready = kraftlens(["preflight", arg(&case.join("all-run-4.2")), "kraft.version=1"]);
+    assert!(ready.status == 0 && ready.out.contains("controller.quorum.bootstrap.servers"), "{}", ready.out);
+}
+
+/// The node, key and value of each config problem of a kind.
+fn config_problems(answer: &Value, kind: &str) -> Value {
+    let problems = answer["configs"][kind].as_array().unwrap().iter();
+    problems.map(|problem| json!([problem["node"]["id"], problem["key"], problem["value"]])).collect()
+}
+
+#[test]
+fn reported_configs_are_checked_against_the_target_release() {
+    let broker = |id, segment: &str, max_id: &str| {
+        let config = |(name, value): (&str, &str)| fields().set("Name", name).set("Value", value);
+        let configs = [("log.segment.bytes", segment), ("reserved.broker.max.id", max_id)].map(config);
+        old_node("Broker", id, 21).set("StaticConfigs", configs)
+    };
+    let dir = static_quorum(21, vec![broker(2, "1000", "1000"), broker(3, "1048576", "5000")]);
+    let four = answer(dir.path(), &["4.0"]);
+    assert_eq!(config_problems(&four, "refused"), json!([[2, "log.segment.bytes", "1000"]]));
+    // 1000 was the default of the key that 4.0 dropped.
+    assert_eq!(config_problems(&four, "removed"), json!([[3, "reserved.broker.max.id", "5000"]]));
+    let same = answer(dir.path(), &["3.9"]);
+    assert_eq!((&same["safe"], config_problems(&same, "removed")), (&json!(true), json!([])));
+}
+
+#[test]
+fn files_are_checked_where_brokers_report_nothing() {
+    let dir = static_quorum(25, vec![old_node("Broker", 2, 21), old_node("Broker", 3, 21), old_node("Broker", 4, 21)]);
+    let files = tempfile::tempdir().unwrap();
+    let [two, three] = [
+        ("2", "node.id=2\nlog.segment.bytes=1000\npassword.encoder.secret=hunter2"),
+        ("3", "node.id=3\nlog.segment.bytes=${env:SEGMENT}\nssl.key.password=hunter2"),
+    ]
+    .map(|(name, text)| {
+        std::fs::write(files.path().join(name), text).unwrap();
+        files.path().join(name)
+    });
+    let words = ["4.0", "--server-properties", arg(&two), "--server-properties", arg(&three)];
+    let answer = answer(dir.path(), &words);
+    assert_eq!(config_problems(&answer, "refused"), json!([[2, "log.segment.bytes", "1000"]]));
+    assert_eq!(answer["configs"]["refused"][0]["file"], arg(&two));
+    assert_eq!(config_problems(&answer, "removed"), json!([[2, "password.encoder.secret", "[redacted]"]]));
+    assert_eq!(answer["configs"]["uncheckedBrokers"], json!([4]));
+    let text = kraftlens([&["preflight", arg(dir.path())], &words[..]].concat()).out;
+    assert!(text.lines().next().unwrap().contains("broker 2") && text.contains(arg(&two)), "{text}");
+}
+
+#[test]
+fn controllers_are_retired_by_the_rules_of_patched_and_stock_kafka() {
+    let marked = samples().join("marked-controllers");
+    let (demo, static_log) = (samples().join("demo"), marked.join("static-quorum-log"));
+    let before_registration = case("BR-27-brokers-that-are-gone");
+    for (path, request, outcome, accepted, safe) in [
+        // Below level 33.
+        (&marked.join("stale-unmarked"), "--decommission 3000", "decommissions", true, true),
+        (&marked.join("option-a"), "--decommission 3000", "unchanged", true, true),
+        (&marked.join("stale-unmarked"), "--decommission 7", "not-registered", false, true),
+        (&marked.join("stale-unmarked"), "--decommission 3003", "decommissions", true, false),
+        (&marked.join("stale-unmarked"), "--unregister 3000", "level-too-low", false, true),
+        (&static_log, "--decommission 3001", "static-voter", false, true),
+        (&static_log, "--decommission 3002", "active-controller", false, true),
+        (&before_registration, "--decommission 1", "level-too-low", false, true),
+        // From level 33 on.
+        (&demo, "--decommission 3000", "unregisters", true, true),
+        (&demo, "--unregister 3000", "unregisters", true, true),
+        (&demo, "--unregister 3002", "active-controller", false, true),
+        (&demo, "--unregister 3003", "unregisters", true, false),
+        (&demo, "--unregister 3000 --voters 3000", "unregisters", true, false),
+        (&demo, "--decommission 3000 --voters 3000", "static-voter", false, true),
+        (&demo, "--unregister 7", "not-registered", false, true),
+        (&demo, "--unregister 3000 --unregister 3000", "not-registered", false, true),
+    ] {
+        let answer = answer(path, &request.split(' ').collect::<Vec<_>>());
+        let last = answer["retirements"].as_array().unwrap().last().unwrap();
+        let found = json!([last["outcome"], answer["accepted"], answer["safe"]]);
+        assert_eq!(found, json!([outcome, accepted, safe]), "{} {request}", path.display());
+    }
+}
+
+#[test]
+fn a_target_is_checked_after_the_decommissioning() {
+    let stale = samples().join("marked-controllers/stale-unmarked");
+    assert_eq!(answer(&stale, &["4.2", "--reading", "patched"])["accepted"], false);
+    let after = answer(&stale, &["4.2", "--decommission", "3000"]);
+    assert_eq!((&after["accepted"], &after["readings"][0]["reading"]), (&json!(true), &json!("patched")));
+    // BR-25 has three controllers that block.
+    let three = case("BR-25-controllers-that-block-an-upgrade");
+    let one_left = answer(&three, &["3.9", "--decommission", "3", "--decommission", "4"]);
+    assert_eq!(blockers(&one_left, 0), [("controller".to_owned(), 5, 19)]);
 }

@@ -47,5 +47,5 @@ fn dumps_name_the_file_relative_to_its_own_folder() {
 fn sizes_add_up_to_what_the_clusters_wrote() {
     let bytes: u64 =
         written_by_kafka().filter(|path| !path.ends_with("README.md")).map(|path| path.metadata().unwrap().len()).sum();
-    assert_eq!(bytes, 2_243_563);
+    assert_eq!(bytes, 2_245_938);
 }

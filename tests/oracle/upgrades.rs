@@ -280,7 +280,7 @@ fn kafka_decides_the_same_and_names_the_same_nodes() {
         let other = errors.find(|f| f.code != Code::UnwritableState);
         assert!(other.is_none(), "seed {seed}: {other:?}");
         let mut cluster = Cluster::of(state.image(), &made.given);
-        if cluster.local.source == RangeSource::Brokers {
+        if matches!(cluster.local.source, RangeSource::Brokers | RangeSource::Controllers) {
             // The Kafka that is asked runs its own release.
             let given = Given { release: levels::releases().last().map(|(release, _)| release), ..made.given.clone() };
             cluster = Cluster::of(state.image(), &given);
@@ -320,7 +320,11 @@ fn kafka_decides_the_same_and_names_the_same_nodes() {
         let (nodes, last) = answer.rsplit_once('\t').unwrap_or(("", answer));
         let nodes = nodes.split('\t').filter(|node| !node.is_empty());
         let kafkas = (nodes.map(str::to_owned).collect(), reason(last));
-        let verdicts = decide(cluster, changes, Reading::Stock);
+        let mut verdicts = decide(cluster, changes, Reading::Stock);
+        // That is decided by the Raft client, for which the judge has a stand-in.
+        for verdict in &mut verdicts {
+            verdict.refusals.retain(|refusal| !matches!(refusal, Refusal::VoterTooOld { .. }));
+        }
         let ours = ours(&verdicts, cluster.local.id().unwrap());
         if kafkas != ours {
             failed.push(format!("{line}\n  kafka: {answer}\n  ours:  {ours:?}"));

@@ -64,6 +64,7 @@ mod repeated_feature;
 mod replaced_log;
 mod replaced_voter_directory;
 mod replaced_voters;
+mod reported_secret;
 mod reserved_topic;
 mod returned_controller;
 mod server_properties;
@@ -194,6 +195,7 @@ pub const RULES: &[&Rule] = &[
     &migration_left_broker::RULE,
     &migration_waits::RULE,
     &migration_dual_write::RULE,
+    &reported_secret::RULE,
     &static_config_drift::RULE,
     &client_push_policy::RULE,
     &client_push_size::RULE,

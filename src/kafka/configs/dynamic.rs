@@ -154,7 +154,7 @@ pub fn ignored(key: &str, value: &str, for_all: bool) -> Option<String> {
     if for_all && (one || (of_listener && FOR_ONE.binary_search(&bare_name).is_ok())) {
         return Some("it has to be set per broker".to_owned());
     }
-    valid_values::refused_by(bare?, value)
+    valid_values::dynamic_refusal(bare?, value)
 }
 
 #[cfg(test)]

@@ -6,9 +6,8 @@ use super::listing::{ListView, Listing, Row, Source};
 use super::{View, arguments};
 use crate::kafka::levels;
 use crate::model;
-use crate::page::Page;
-use crate::preflight::{self, Given, Kind, Reading, Refusal, Request, Who, preflight};
-use crate::text::listed;
+use crate::page;
+use crate::preflight::{self, Given, Kind, Reading, Request, Who, preflight};
 use crate::tree::{Node, level_name};
 use crate::tui::theme::Status;
 use crate::tui::work::Watch;
@@ -48,10 +47,10 @@ impl Source for Features {
                 continue;
             };
             let request = Request::release(known, Kind::Upgrade);
-            let answered = preflight(tree.state(), &request, &Given::default(), &[Reading::Stock, Reading::Patched]);
+            let answered =
+                preflight(tree.state(), &request, &Given::default(), &[Reading::Stock, Reading::Patched], &[]);
             let (status, verdict) = describe(&answered.answers);
-            let mut details = Page::default();
-            details.line(format!("{verdict}. `kraftlens preflight PATH {release}` has the steps."), None);
+            let details = page::preflight(&answered, false);
             let title = format!("upgrade to {release}");
             entries.push(Row::new(status, [&*title, &level_name(level), &verdict]).with_details(title, details, None));
             if !watch.go_on(1) {
@@ -71,37 +70,19 @@ fn describe(answers: &[preflight::Answer]) -> (Status, String) {
     let Some((stock, others)) = answers.split_first() else {
         return (Status::Plain, String::new());
     };
-    let words = match stock.accepted() {
+    let words = match stock.accepted {
         true if stock.verdicts.iter().any(|verdict| !verdict.conditions.is_empty()) => "possible, on a condition",
         true => "possible",
         false => "",
     };
-    if stock.accepted() {
+    if stock.accepted {
         return (Status::Good, words.to_owned());
     }
-    let refusals = stock.verdicts.iter().flat_map(|verdict| &verdict.refusals);
-    let mut reasons: Vec<String> = refusals.map(reason).collect();
-    reasons.sort_unstable();
-    reasons.dedup();
-    let words = match reasons.is_empty() {
-        true => "refused".to_owned(),
-        false => format!("blocked by {}", listed(&reasons)),
-    };
-    match others.iter().any(preflight::Answer::accepted) {
+    let nodes: Vec<Who> = stock.blockers.iter().map(|blocker| blocker.node).collect();
+    let words =
+        if nodes.is_empty() { "refused".to_owned() } else { format!("blocked by {}", preflight::name_nodes(&nodes)) };
+    match others.iter().any(|other| other.accepted) {
         true => (Status::Warning, format!("{words}; possible with patched Kafka")),
         false => (Status::Error, words),
-    }
-}
-
-/// Who is in the way, or what.
-fn reason(refusal: &Refusal) -> String {
-    match refusal {
-        Refusal::Unsupported { who, .. } => match who {
-            Who::Local => "the active controller".to_owned(),
-            Who::Broker(id) => format!("broker {id}"),
-            Who::Controller(id) => format!("controller {id}"),
-        },
-        Refusal::NotRegistered { id, .. } => format!("voter {id}, which is not registered"),
-        other => other.name().replace('-', " "),
     }
 }

@@ -96,7 +96,7 @@ const ANSWERS: &[Answer] = &[
             ),
             ("client-push-policy", &["broker 4: 3 org.example.PolicyÜ"]),
             ("client-push-size", &["broker 1: 65536 2 131072"]),
-            ("no-static-configs", &["broker 5: metadata.version 4.4-IV2 33"]),
+            ("no-static-configs", &["broker 5: metadata.version 4.5-IV0 34"]),
             ("orphan-broker-config", &["config num.io.threads of broker 9: 9"]),
         ],
     ),

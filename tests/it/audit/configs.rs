@@ -79,6 +79,13 @@ pub(super) fn examples() -> Vec<Example> {
             near: brokers(33, [secret, &[], &[]]),
         },
         Example {
+            rule: "reported-secret",
+            breaks: brokers(33, [eight, &[("ssl.key.password", Some("hunter2"))], eight]),
+            tells: &["static config ssl.key.password of broker 2:"],
+            // This is how a broker reports a sensitive config.
+            near: brokers(33, [eight, &[("ssl.key.password", None)], eight]),
+        },
+        Example {
             rule: "no-static-configs",
             breaks: brokers(30, [eight, eight, &[]]),
             tells: &["broker 3: metadata.version 4.3-IV0 30"],

@@ -206,7 +206,12 @@ fn preflights_fit_their_schema() {
     folders.push(project().join("tests/cases/BR-25-controllers-that-block-an-upgrade"));
     folders.push(project().join("tests/cases/BR-27-brokers-that-are-gone"));
     for folder in &folders {
-        for words in [&["4.4"][..], &["3.3", "--downgrade"], &["group.version=-1", "no.such=1", "--voters", "1,2"]] {
+        for words in [
+            &["4.4"][..],
+            &["3.3", "--downgrade"],
+            &["4.2", "--decommission", "3000", "--unregister", "1"],
+            &["group.version=-1", "no.such=1", "--voters", "1,2"],
+        ] {
             let mut args = vec!["preflight", arg(folder), "--format", "json"];
             args.extend(words);
             let ran = kraftlens(&args);

@@ -1,0 +1,165 @@
+//! `preflight`: would an upgrade or the retirement of a controller work, and what blocks it.
+
+use super::common::{At, Common};
+use super::console::Console;
+use super::given::{Voters, node_files, voters};
+use super::json;
+use super::outcome::{Answer, Outcome, usage};
+use crate::error::Result;
+use crate::evidence::Subject;
+use crate::image::Image;
+use crate::kafka::levels;
+use crate::kafka::releases::Release;
+use crate::log::{STATIC_VOTERS, ServerProperties};
+use crate::page;
+use crate::preflight::{Given, Kind, Preflight, Reading, Request, RetireKind, VoterSource, preflight};
+use clap::{Args, ValueEnum};
+use serde::Serialize;
+use std::path::PathBuf;
+
+/// Check whether an upgrade or a decommissioning would work
+///
+/// Predicts Kafka's answer. Every registered broker and controller counts, running or not. If patched Kafka, which
+/// ignores decommissioned controllers, would answer differently, both answers are shown. Static configs are checked
+/// against the target release.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens preflight /var/lib/kafka 4.0 --server-properties broker-1.properties
+  kraftlens preflight /var/lib/kafka 4.2 --decommission 3000
+  kraftlens preflight /var/lib/kafka 3.9 --downgrade")]
+pub(crate) struct PreflightArgs {
+    /// Directory, file or archive to read, or - for stdin
+    path: PathBuf,
+
+    /// Target release, metadata.version or feature levels
+    #[arg(required_unless_present_any = ["decommission", "unregister"], value_name = "RELEASE|FEATURE=LEVEL")]
+    wanted: Vec<String>,
+
+    /// First decommission this controller, on patched Kafka (repeatable)
+    #[arg(long, value_name = "ID")]
+    decommission: Vec<i32>,
+
+    /// First unregister this controller, on Kafka 4.4 or later (repeatable)
+    #[arg(long, value_name = "ID")]
+    unregister: Vec<i32>,
+
+    /// Ask for a downgrade
+    #[arg(long, requires = "wanted")]
+    downgrade: bool,
+
+    /// Check a downgrade that may lose metadata
+    #[arg(long = "unsafe", requires = "downgrade")]
+    unsafe_downgrade: bool,
+
+    /// Answer only for stock or only for patched Kafka
+    #[arg(long, value_enum, value_name = "KAFKA")]
+    reading: Option<ReadingArg>,
+
+    /// Show each feature, who decides, and every node that blocks
+    #[arg(short, long)]
+    verbose: bool,
+
+    /// Kafka release of the active controller, such as 4.4
+    #[arg(long, value_name = "RELEASE", value_parser = release)]
+    release: Option<Release>,
+
+    /// A node's file, to check its configs (once per node)
+    #[arg(long, value_name = "FILE")]
+    server_properties: Vec<PathBuf>,
+
+    /// The ids in controller.quorum.voters; `none` when it is not set
+    #[arg(long, value_name = "ID,...", value_parser = voters)]
+    voters: Option<Voters>,
+
+    #[command(flatten)]
+    pub(crate) at: At,
+
+    /// Output format
+    #[arg(short = 'o', long, value_enum, default_value_t = PreflightFormat::Text)]
+    format: PreflightFormat,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Document<'a> {
+    copy: Subject,
+    #[serde(flatten)]
+    preflight: &'a Preflight,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum ReadingArg {
+    /// Kafka as it is released
+    Stock,
+    /// Kafka that ignores decommissioned controllers
+    Patched,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum PreflightFormat {
+    /// Readable text; the layout may change
+    Text,
+    /// One JSON document
+    Json,
+}
+
+/// Reads a release whose ranges are known.
+pub(super) fn release(text: &str) -> std::result::Result<Release, String> {
+    let release: Release = text.parse().map_err(|e| format!("{e}"))?;
+    match levels::latest_production(release) {
+        Some(_) => Ok(release),
+        None => {
+            let newest = levels::with_next().last().map(|(r, _)| r.to_string());
+            let newest = newest.unwrap_or_default();
+            Err(format!("expected a release from 3.0 to {newest}"))
+        }
+    }
+}
+
+pub(crate) fn run(args: &PreflightArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+    let kind = match (args.downgrade, args.unsafe_downgrade) {
+        (false, _) => Kind::Upgrade,
+        (true, false) => Kind::SafeDowngrade,
+        (true, true) => Kind::UnsafeDowngrade,
+    };
+    let mut request = Request::parse(&args.wanted, kind).map_err(|e| usage(e.to_string()))?;
+    request.retire.extend(args.decommission.iter().map(|id| (RetireKind::Decommission, *id)));
+    request.retire.extend(args.unregister.iter().map(|id| (RetireKind::Unregister, *id)));
+    let readings: &[Reading] = match args.reading {
+        Some(ReadingArg::Stock) => &[Reading::Stock],
+        None if args.decommission.is_empty() => &[Reading::Stock, Reading::Patched],
+        Some(ReadingArg::Patched) | None => &[Reading::Patched],
+    };
+    let files = node_files(&args.server_properties)?;
+    let state = common.read(&args.path)?;
+    let voters = match &args.voters {
+        Some(Voters(ids)) => Some((ids.clone(), VoterSource::Named)),
+        None => static_voters(state.image(), &files)?,
+    };
+    let given = Given { release: args.release, voters, earlier: common.at.is_some() };
+    let preflight = preflight(&state, &request, &given, readings, &files);
+    match args.format {
+        PreflightFormat::Json => {
+            json::print(&Document { copy: Subject::of(&state, &args.path), preflight: &preflight }, console)?;
+        }
+        PreflightFormat::Text => console.show(&page::preflight(&preflight, args.verbose))?,
+    }
+    let mut outcome = Outcome::verdict(state.problems(), preflight.accepted.is_some() && !preflight.is_yes());
+    outcome.failed |= preflight.accepted.is_none();
+    Ok(outcome)
+}
+
+/// `controller.quorum.voters` from the leader's file, or else from the first file that sets it.
+fn static_voters(image: &Image, files: &[ServerProperties]) -> Result<Option<(Vec<i32>, VoterSource)>> {
+    let leader = image.quorum().leaders().last().map(|leader| leader.leader.0);
+    let file = files.iter().find(|file| leader.is_some() && file.node_id() == leader);
+    let file = file.or_else(|| files.iter().find(|file| file.get(STATIC_VOTERS).is_some()));
+    file.map(|file| Ok((file.static_voters()?, VoterSource::Config(file.path.clone())))).transpose()
+}
+
+#[cfg(test)]
+#[test]
+fn schema_matches_the_types() {
+    super::schemas::held::<Document<'_>>("preflight");
+}
