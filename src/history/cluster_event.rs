@@ -155,6 +155,8 @@ pub enum ControllerChange {
 pub enum DecommissionForm {
     /// The registration as it was, with the entry `__decommissioned_controller`.
     Entry,
+    /// The entry without any feature ranges, which blocks every upgrade on stock Kafka.
+    EntryAlone,
     /// Permissive feature ranges, without the entry.
     OpenRanges,
     Both,

@@ -98,6 +98,7 @@ impl ControllerChange {
             Self::VoterAdded => "added to the voters",
             Self::VoterRemoved => "removed from the voters",
             Self::Decommissioned(DecommissionForm::Entry) => "decommissioned (marked, feature ranges kept)",
+            Self::Decommissioned(DecommissionForm::EntryAlone) => "decommissioned (marked, without feature ranges)",
             Self::Decommissioned(DecommissionForm::OpenRanges) => "decommissioned (permissive ranges, not marked)",
             Self::Decommissioned(DecommissionForm::Both) => "decommissioned (marked, with permissive ranges)",
             Self::Returned => "back in service after being decommissioned",

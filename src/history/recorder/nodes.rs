@@ -139,12 +139,12 @@ impl Recorder {
 
     fn decommission_form(&self, controller: &Controller) -> Option<DecommissionForm> {
         let record = self.image.records().controller(controller.registration)?;
-        let is_open = RangeForm::from_registration(&record) == RangeForm::Permissive;
-        match (controller.mark.is_some(), is_open) {
-            (true, true) => Some(DecommissionForm::Both),
-            (true, false) => Some(DecommissionForm::Entry),
-            (false, true) => Some(DecommissionForm::OpenRanges),
-            (false, false) => None,
+        match (controller.mark.is_some(), RangeForm::from_registration(&record)) {
+            (true, RangeForm::Permissive) => Some(DecommissionForm::Both),
+            (true, RangeForm::Kept) => Some(DecommissionForm::Entry),
+            (true, RangeForm::Missing) => Some(DecommissionForm::EntryAlone),
+            (false, RangeForm::Permissive) => Some(DecommissionForm::OpenRanges),
+            (false, _) => None,
         }
     }
 
