@@ -217,7 +217,7 @@ fn request(random: &mut Random) -> Vec<Change> {
 }
 
 /// The nodes that Kafka would name one after the other, and its last word.
-fn ours(verdicts: &[Verdict], leader: i32) -> (BTreeSet<String>, &'static str) {
+fn ours(verdicts: &[Verdict], leader: i32) -> (BTreeSet<String>, String) {
     let mut nodes = BTreeSet::new();
     for verdict in verdicts {
         for refusal in &verdict.refusals {
@@ -228,11 +228,11 @@ fn ours(verdicts: &[Verdict], leader: i32) -> (BTreeSet<String>, &'static str) {
                     Who::Controller(id) => format!("Controller {id}"),
                 },
                 Refusal::NotRegistered { id, .. } => format!("Missing {id}"),
-                other => return (nodes, other.name()),
+                other => return (nodes, serde_json::to_value(other).unwrap()["reason"].as_str().unwrap().to_owned()),
             });
         }
     }
-    (nodes, "accepted")
+    (nodes, "accepted".to_owned())
 }
 
 /// The word of JSON for a reason of Kafka.
@@ -319,7 +319,7 @@ fn kafka_decides_the_same_and_names_the_same_nodes() {
     for ((line, cluster, changes), answer) in asked.iter().zip(answers.lines()) {
         let (nodes, last) = answer.rsplit_once('\t').unwrap_or(("", answer));
         let nodes = nodes.split('\t').filter(|node| !node.is_empty());
-        let kafkas = (nodes.map(str::to_owned).collect(), reason(last));
+        let kafkas = (nodes.map(str::to_owned).collect(), reason(last).to_owned());
         let mut verdicts = decide(cluster, changes, Reading::Stock);
         // That is decided by the Raft client, for which the judge has a stand-in.
         for verdict in &mut verdicts {
@@ -329,7 +329,7 @@ fn kafka_decides_the_same_and_names_the_same_nodes() {
         if kafkas != ours {
             failed.push(format!("{line}\n  kafka: {answer}\n  ours:  {ours:?}"));
         }
-        let kind = if ours.0.is_empty() { ours.1 } else { "nodes" };
+        let kind = if ours.0.is_empty() { ours.1 } else { "nodes".to_owned() };
         *reasons.entry(kind).or_insert(0u32) += 1;
     }
     assert!(
