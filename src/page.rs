@@ -140,16 +140,8 @@ impl Page {
         self.blocks.push(Block::Table(rows));
     }
 
-    /// Adds another page, all of whose rows lead to `target`.
-    pub fn append_linked(&mut self, mut other: Self, target: &str) {
-        for block in &mut other.blocks {
-            let rows = match block {
-                Block::Head(row, _) => std::slice::from_mut(row),
-                Block::Rows(_, rows) => rows,
-                Block::Words(..) | Block::Table(_) => continue,
-            };
-            rows.iter_mut().for_each(|row| row.leads_to = Some(target.to_owned()));
-        }
+    /// Adds the blocks of another page.
+    pub fn append(&mut self, mut other: Self) {
         self.blocks.append(&mut other.blocks);
     }
 

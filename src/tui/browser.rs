@@ -8,7 +8,7 @@ use super::layout::{Layout, Placement, Request, inside};
 use super::model::Focus;
 use super::pager::fold;
 use super::time::{Arrived, Mark, Move, TimeBar};
-use super::views::records::record_at;
+use super::views::records::{is_at_offset, record_at};
 use super::views::table::TableView;
 use super::views::{Object, Step, Target, View, ViewId, controllers, diff, in_force, overview};
 use super::work::{Task, take_result};
@@ -310,8 +310,12 @@ impl Browser {
                 view.reveal(&Object::Record(at), world);
             }
             Target::RecordAt(offset) => match record_at(self.world.state.image().log(), offset) {
-                Some(at) => return self.go(Target::Record(at)),
-                None => return Some(format!("the log has no record at offset {offset}")),
+                Some(at) if is_at_offset(&self.world, at, offset) => return self.go(Target::Record(at)),
+                // It is in a segment that only an earlier state is built from.
+                _ => {
+                    self.travel(Move::To(offset.to_string()));
+                    self.show(ViewId::Records);
+                }
             },
             Target::Moment(offset) => self.travel_and_show(Move::Offset(offset)),
             Target::Time(time) => self.travel_and_show(Move::To(Rfc3339(time).to_string())),
@@ -411,10 +415,13 @@ impl Browser {
                     .then(|| "select a broker or a topic first".to_owned());
             }
             _ if self.detail.is_none() => return Some("nothing is selected".to_owned()),
-            Command::Record => match self.detail.as_ref().and_then(|detail| detail.record) {
-                Some(at) => return self.go(Target::Record(at)),
-                None => return Some("it has no record: select something inside it".to_owned()),
-            },
+            Command::Record => {
+                let detail = self.detail.as_ref()?;
+                return match detail.set_at.map(Target::RecordAt).or(detail.record.map(Target::Record)) {
+                    Some(target) => self.go(target),
+                    None => Some("it has no record: select something inside it".to_owned()),
+                };
+            }
             Command::Bytes => Section::Bytes,
             Command::History => Section::History,
             Command::All => Section::AllFields,

@@ -79,11 +79,15 @@ impl Layout {
         let [header, tabs, banner, body, time, keys] =
             Split::vertical([1, tabs, banner, body, time, 1].map(Constraint::Length))
                 .areas(Rect::new(0, 0, width, height));
-        let wanted: Vec<u16> = request.lines.iter().map(|lines| (*lines).clamp(1, 1000) as u16 + 2).collect();
+        let wanted = request.lines.iter().enumerate().map(|(index, lines)| match lines {
+            0 if index != request.active && !request.is_dashboard => 1,
+            _ => (*lines).clamp(1, 1000) as u16 + 2,
+        });
+        let wanted: Vec<u16> = wanted.collect();
         let (area, detail) = place_details(body, wanted.iter().sum(), request);
         let panels = match request.is_dashboard {
             true => dashboard(area, &wanted, request.active),
-            false => stack(area, &wanted, request),
+            false => stack(area, &wanted, request.active),
         };
         Some(Self { header, tabs, banner, body, panels, detail, time, keys })
     }
@@ -112,13 +116,10 @@ fn place_details(body: Rect, wanted: u16, request: &Request) -> (Rect, Rect) {
 }
 
 /// Panels one below the other. Where room is short the active one comes first, and others shrink to their title.
-fn stack(area: Rect, wanted: &[u16], request: &Request) -> Vec<Rect> {
-    let is_collapsed = |index| request.lines.get(index) == Some(&0) && index != request.active;
-    let wanted: Vec<u16> =
-        wanted.iter().enumerate().map(|(i, wanted)| if is_collapsed(i) { 1 } else { *wanted }).collect();
+fn stack(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     let titles = u16::from(usize::from(area.height) >= wanted.len() + usize::from(USEFUL) - 1);
-    let order = std::iter::once(request.active).chain(0..wanted.len());
-    let mut heights = share(&wanted, titles, order.collect(), area.height * 2 / 3, area.height);
+    let order = std::iter::once(active).chain(0..wanted.len());
+    let mut heights = share(wanted, titles, order.collect(), area.height * 2 / 3, area.height);
     let spare = area.height.saturating_sub(heights.iter().sum());
     let tallest = (0..wanted.len()).rev().max_by_key(|index| wanted.get(*index));
     if let Some(height) = tallest.and_then(|index| heights.get_mut(index)) {

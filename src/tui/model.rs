@@ -263,7 +263,8 @@ impl Model {
     fn has_rows(&self) -> bool {
         match &self.content {
             Content::Ready(browser) => {
-                let is_reading = browser.focus == Focus::Detail && browser.detail.as_ref().is_some_and(|d| d.is_busy());
+                let is_reading =
+                    browser.focus == Focus::Detail && browser.detail.as_ref().is_some_and(|d| d.is_loading());
                 !is_reading && browser.view().is_none_or(View::has_rows)
             }
             Content::Loading(_) => false,

@@ -5,8 +5,7 @@ use super::list::List;
 use super::pen::Canvas;
 use super::theme;
 use super::views::{Step, Target};
-use crate::model::Fields;
-use crate::page::{self, Page, Row, Tone};
+use crate::page::{self, Page, Tone};
 use crate::text::display_width;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -121,10 +120,4 @@ pub(super) fn fold(line: &page::Line, width: usize) -> Vec<Line<'static>> {
     }
     lines.push(current);
     lines
-}
-
-/// Fields as the rows of a page.
-pub(super) fn field_rows(fields: &Fields) -> Vec<Row> {
-    let row = |line: crate::model::TextLine| Row::new("  ".repeat(line.depth) + &line.label, line.value);
-    fields.lines().into_iter().map(row).collect()
 }

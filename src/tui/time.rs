@@ -1,8 +1,9 @@
 //! Time travel: the current position in the log, and moving to another.
 
-use super::changes::{ChangedObject, steps};
+use super::changes::first_difference;
 use super::work::{Task, Watch, Work, take_result};
 use super::world::Loaded;
+use crate::diff::Difference;
 use crate::error::{Error, ErrorKind};
 use crate::history::{last_healthy, schema_name};
 use crate::ids::{NodeId, Offset, Timestamp};
@@ -13,9 +14,6 @@ use std::sync::{Arc, Mutex};
 
 /// A timeline that background work can use.
 pub(super) type SharedTimeline = Arc<Mutex<Timeline>>;
-
-/// The most changes of one step that are listed.
-const LISTED: usize = 1000;
 
 /// A way to another moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,9 +36,9 @@ pub(super) struct Here {
     /// When the record there was written, and who led then.
     pub(super) time: Option<Timestamp>,
     pub(super) leader: Option<NodeId>,
-    /// The first changes of the last step.
-    pub(super) listed: Arc<Vec<ChangedObject>>,
-    /// How many changes that were.
+    /// The first change of the last step.
+    pub(super) first: Option<Arc<Difference>>,
+    /// How many changes it made.
     pub(super) all: usize,
     /// The name of the record there.
     pub(super) record: Option<&'static str>,
@@ -58,12 +56,10 @@ impl Here {
         let leader = epoch.and_then(|epoch| image.quorum().leader_of(epoch));
         let provenance = image.provenance();
         let time = batch.map_or(provenance.time, |batch| batch.header().max_timestamp);
-        let changes = &stop.effects.changes;
-        let listed = steps(&stop.state, changes, LISTED);
-        let is_all_listed = listed.len() < LISTED && changes.len() == stop.effects.all;
+        let first = first_difference(stop);
         let mut records = batch.into_iter().flat_map(|batch| batch.records());
         // Name the record whose change is shown.
-        let record = listed.first().and_then(ChangedObject::record).or_else(|| {
+        let record = first.as_ref().and_then(|difference| difference.after).or_else(|| {
             let here = |record: &Record<'_>| record.offset() == stop.offset;
             records.find_map(|record| Some(record.ok().filter(here)?.reference()))
         });
@@ -72,8 +68,8 @@ impl Here {
             is_end: stop.is_end,
             time: Some(time).filter(|time| time.0 >= 0),
             leader: leader.map(|leader| leader.leader),
-            all: if is_all_listed { listed.len() } else { stop.effects.all.max(listed.len()) },
-            listed: Arc::new(listed),
+            all: stop.effects.all,
+            first: first.map(Arc::new),
             record: record.and_then(|record| schema_name(log, record)),
             is_pending: stop.state.open_transaction().is_some(),
         }
@@ -87,7 +83,7 @@ impl Here {
             is_end: true,
             time: Some(provenance.time),
             leader: None,
-            listed: Arc::default(),
+            first: None,
             all: 0,
             record: None,
             is_pending: false,

@@ -10,7 +10,7 @@ use crate::error::Error;
 use crate::ids::Timestamp;
 use crate::image::{State, Stop};
 use crate::log::{Options, ServerProperties};
-use crate::model::Kind;
+use crate::model::{Derived, Kind};
 use crate::table::Table;
 use crate::tree::{Node, Note, Secrets, Sign, TopicsBy, Tree};
 use std::collections::HashSet;
@@ -118,8 +118,8 @@ pub(super) struct World {
     /// Grows whenever a background result is added, so that views can catch up.
     pub(super) revision: usize,
     sheets: Arc<[OnceLock<Arc<Sheet>>; Kind::ALL.len()]>,
-    node_history: Arc<OnceLock<NodeHistory>>,
-    /// Held while a node history is read. It is shared with other moments.
+    derived: Arc<DerivedCache>,
+    /// Held while the log is replayed for `derived`. It is shared with other moments.
     replay: Arc<Mutex<()>>,
 }
 
@@ -132,9 +132,11 @@ impl std::fmt::Debug for World {
 impl World {
     pub(super) fn new(loaded: Loaded, settings: &Settings) -> Self {
         let Loaded { state, here, changed, mark, health, input, events, .. } = loaded;
+        let input = input.unwrap_or_default();
         Self {
+            derived: DerivedCache::build(&state, &input),
             state,
-            input: input.unwrap_or_default(),
+            input,
             events,
             secrets: settings.secrets,
             health,
@@ -144,7 +146,6 @@ impl World {
             mark,
             revision: 0,
             sheets: Arc::default(),
-            node_history: Arc::default(),
             replay: Arc::default(),
         }
     }
@@ -152,17 +153,8 @@ impl World {
     /// Another moment of the same log.
     pub(super) fn moved(&self, loaded: Loaded) -> Self {
         let Loaded { state, here, changed, mark, health, .. } = loaded;
-        let mark = mark.or_else(|| self.mark.clone());
-        Self {
-            state,
-            here,
-            changed,
-            mark,
-            health,
-            sheets: Arc::default(),
-            node_history: Arc::default(),
-            ..self.clone()
-        }
+        let (mark, derived) = (mark.or_else(|| self.mark.clone()), DerivedCache::build(&state, &self.input));
+        Self { state, here, changed, mark, health, sheets: Arc::default(), derived, ..self.clone() }
     }
 
     pub(super) fn with_secrets(&self, secrets: Secrets) -> Self {
@@ -201,11 +193,21 @@ impl World {
         }
     }
 
-    /// Replays the log for the past of the nodes, once per state. Slow, so call it from a task. None if canceled.
-    pub(super) fn node_history(&self, watch: &Watch) -> Option<&NodeHistory> {
+    /// Reads values that may need a replay of the log, which then happens once per state. Slow, so call it from a
+    /// task. None if canceled.
+    pub(super) fn with_history<'w, T>(
+        &'w self,
+        watch: &Watch,
+        read: impl for<'a> FnOnce(&'w Derived<'a>) -> T,
+    ) -> Option<T> {
         // A replay cannot be interrupted, so those of moments that were left meanwhile must not even start.
-        let _alone = self.node_history.get().is_none().then(|| self.replay.lock());
-        watch.go_on(0).then(|| self.node_history.get_or_init(|| NodeHistory::read(self.state.image())))
+        let _alone = self.replay.lock();
+        watch.go_on(0).then(|| self.derived.with_dependent(|_, derived| read(derived)))
+    }
+
+    /// The past of the nodes; see [`World::with_history`].
+    pub(super) fn node_history(&self, watch: &Watch) -> Option<&NodeHistory> {
+        self.with_history(watch, |derived| derived.node_history())
     }
 
     /// The table of a kind, if it has been built.
@@ -217,6 +219,22 @@ impl World {
     pub(super) fn sheet(&self, kind: Kind) -> Arc<Sheet> {
         let build = || Arc::new(Sheet::build(self.state.clone(), self.secrets, kind));
         self.sheets.get(kind as usize).map_or_else(build, |sheet| sheet.get_or_init(build).clone())
+    }
+}
+
+self_cell::self_cell!(
+    /// What is derived from a state, shared by all tasks.
+    struct DerivedCache {
+        owner: (Arc<State>, Arc<Input>),
+        #[not_covariant]
+        dependent: Derived,
+    }
+);
+
+impl DerivedCache {
+    fn build(state: &Arc<State>, input: &Arc<Input>) -> Arc<Self> {
+        let owner = (state.clone(), input.clone());
+        Arc::new(Self::new(owner, |(state, input)| Derived::with_files(state, &input.server_properties).with_history()))
     }
 }
 

@@ -2,25 +2,24 @@
 
 mod bytes;
 mod history;
+mod summary;
 
 use super::keys::Command;
-use super::pager::{Pager, field_rows};
+use super::pager::Pager;
 use super::pen::Canvas;
 use super::theme;
 use super::views::{Object, Step, Target};
-use super::work::{Task, Watch, take_result};
+use super::work::{Task, take_result};
 use super::world::World;
-use crate::model::{Derived, Query, TopicNames, origin_fields};
-use crate::page::{Page, Row, Tone};
+use crate::ids::Offset;
+use crate::model::{Query, TopicNames};
+use crate::page::{Page, Tone};
 use crate::record::Text;
 use crate::record_text::look;
 use crate::source::RecordRef;
-use crate::text::{Thousands, escape};
+use crate::text::escape;
 use crate::tree::Node;
 use bytes::Bytes;
-
-/// The most entries of a directory that are listed.
-const MAX_CHILDREN: usize = 100;
 
 /// What the pane shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -43,6 +42,10 @@ pub(super) struct Detail {
     /// What is loaded or loading; None while the pane is hidden.
     section: Option<Section>,
     task: Option<Task<Page>>,
+    /// Looks up in older records what the snapshot only knows as "before".
+    refining: Option<Task<(Page, Option<Offset>)>>,
+    /// The offset of the record that set it, if that was found there.
+    pub(super) set_at: Option<Offset>,
     pager: Pager,
     bytes: Option<Bytes>,
     had_focus: bool,
@@ -59,7 +62,18 @@ impl Detail {
             },
         };
         let path = escape(&path).into_owned();
-        Self { object, path, record, section: None, task: None, pager: Pager::default(), bytes: None, had_focus: false }
+        Self {
+            object,
+            path,
+            record,
+            section: None,
+            task: None,
+            refining: None,
+            set_at: None,
+            pager: Pager::default(),
+            bytes: None,
+            had_focus: false,
+        }
     }
 
     /// The escaped text for the clipboard: the selected value while the pane has the focus, else the summary.
@@ -70,9 +84,9 @@ impl Detail {
         };
         let revealed = node_value.map(|value| if world.tree().reveals() { value.revealed() } else { value });
         let selected = self.pager.selected_value().filter(|_| focused);
-        selected.or_else(|| revealed.map(|value| escape(&value.inline()).into_owned())).unwrap_or_else(|| {
-            Pager::new(describe(&self.object, false, world, &Watch::default()).unwrap_or_default()).text()
-        })
+        selected
+            .or_else(|| revealed.map(|value| escape(&value.inline()).into_owned()))
+            .unwrap_or_else(|| Pager::new(summary::describe(&self.object, false, world)).text())
     }
 
     /// The equivalent command without PATH, if there is one.
@@ -106,8 +120,13 @@ impl Detail {
         }
     }
 
-    pub(super) fn is_busy(&self) -> bool {
+    /// Whether there is nothing to show yet.
+    pub(super) fn is_loading(&self) -> bool {
         self.task.is_some()
+    }
+
+    pub(super) fn is_busy(&self) -> bool {
+        self.task.is_some() || self.refining.is_some()
     }
 
     /// The first line on the screen, and how many there are.
@@ -119,10 +138,22 @@ impl Detail {
     pub(super) fn update(&mut self, section: Section, focused: bool, world: &World, size: (usize, usize)) {
         if self.section.replace(section) != Some(section) {
             (self.pager, self.bytes, self.task, self.had_focus) = (Pager::default(), None, None, false);
+            self.refining = None;
             self.load(section, world);
         }
         if let Some(page) = take_result(&mut self.task) {
             self.pager = Pager::new(page);
+            if let (Object::Node(node), Section::Summary | Section::AllFields) = (&self.object, section)
+                && world.state.image().log().has_older_history()
+            {
+                let (node, all, shared) = (node.clone(), section == Section::AllFields, world.clone());
+                self.refining = Some(world.work.start(move |watch| summary::refine(&node, all, &shared, watch)));
+            }
+        }
+        if let Some((page, set_at)) = take_result(&mut self.refining) {
+            let list = self.pager.list;
+            (self.pager, self.set_at) = (Pager::new(page), set_at);
+            self.pager.list = list;
         }
         self.pager.fit(size);
         if self.task.is_none() && focused && !std::mem::replace(&mut self.had_focus, true) {
@@ -138,7 +169,7 @@ impl Detail {
         let missing = match (section, self.record) {
             (Section::Summary | Section::AllFields, _) => {
                 let all = section == Section::AllFields;
-                self.task = Some(world.work.start(move |watch| describe(&object, all, &shared, watch)));
+                self.task = Some(world.work.start(move |_| Some(summary::describe(&object, all, &shared))));
                 return;
             }
             (Section::History, _) => match self.subject(world).and_then(|subject| parse_query(&subject)) {
@@ -212,43 +243,4 @@ impl Detail {
 
 fn parse_query(subject: &str) -> Option<Query> {
     if subject.starts_with('/') { Some(Query::path(subject)) } else { subject.parse().ok() }
-}
-
-/// The details of an object. None if canceled.
-fn describe(object: &Object, all: bool, world: &World, _: &Watch) -> Option<Page> {
-    let (tree, mut page) = (world.tree(), Page::default());
-    let (mut fields, record) = match object {
-        Object::About(about) => return Some(about.page.clone()),
-        Object::Record(at) => (Bytes::facts(&world.state, *at, world.secrets).unwrap_or_default(), Some(*at)),
-        Object::Node(node) if node.object().is_none() && node.is_directory() => {
-            let found = tree.matching(node, "", MAX_CHILDREN);
-            let children = found.first.iter().filter_map(|(name, _)| Some((name, tree.child(node, name)?)));
-            page.rows(
-                children
-                    .map(|(name, child)| Row::new(name, tree.note(&child).words).leading_to(tree.path(&child)))
-                    .collect(),
-            );
-            match found.total - found.first.len() {
-                0 if found.total == 0 => page.line("It is empty.", Tone::Quiet),
-                0 => {}
-                more => page.line(format!("and {} more", Thousands(more as u64)), Tone::Quiet),
-            }
-            return Some(page);
-        }
-        Object::Node(node) => {
-            page.rows(
-                tree.why_offline(node).map(|why| Row::new("why offline", why).toned(Tone::Bad)).into_iter().collect(),
-            );
-            let fields = tree.fields(node, &Derived::of(tree.state())).into_iter();
-            (
-                fields.filter(|field| all || !field.value.is_nothing() && !field.name.starts_with("origin")).collect(),
-                None,
-            )
-        }
-    };
-    if let Some(origin) = record.and_then(|at| origin_fields(world.state.image(), at)).filter(|_| all) {
-        fields.add("position", origin);
-    }
-    page.rows(field_rows(&fields));
-    Some(page)
 }

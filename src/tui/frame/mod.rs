@@ -59,7 +59,11 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
         let focused = is_active && browser.focus == Focus::View;
         let name = if screen.panels.len() == 1 { browser.breadcrumbs() } else { view.title() };
         let mut summary = view.summary(&browser.world).map(|summary| format!(": {summary}")).unwrap_or_default();
-        summary.extend(view.busy().filter(|percent| *percent > 0).map(|percent| format!(" … {percent}%")));
+        match view.busy() {
+            Some(percent @ 1..) => summary += &format!(" … {percent}%"),
+            Some(0) if !view.has_rows() => summary += " …",
+            _ => {}
+        }
         // The path of the selection is below its details, if those are shown.
         let path =
             browser.detail.as_ref().filter(|_| is_active && layout.detail.is_empty() && screen.panels.len() == 1);

@@ -6,9 +6,9 @@
 //! ```
 
 use crate::ids::Offset;
-use crate::page::mark;
 use crate::text::{Thousands, counted};
 use crate::tui::browser::Browser;
+use crate::tui::changes::describe;
 use crate::tui::pen::Pen;
 use crate::tui::theme;
 use ratatui::buffer::Buffer;
@@ -67,7 +67,7 @@ fn draw_change(browser: &Browser, pen: &mut Pen<'_>) {
             format!("following · {changes} since offset {}", Thousands(following.since.offset.0.unsigned_abs()));
         pen.write(&format!("{words}  "), theme::GOOD);
     }
-    let Some(first) = here.listed.first() else {
+    let Some(first) = &here.first else {
         if browser.time.following.is_some() {
             return;
         }
@@ -86,9 +86,9 @@ fn draw_change(browser: &Browser, pen: &mut Pen<'_>) {
         let more = format!("  and {} more: D", Thousands(more as u64));
         pen.write_right(&more, theme::DIM);
     }
-    pen.write(&format!("{} {}", mark(first.action).0, first.name), theme::CHANGED);
-    let words = first.words(browser.world.secrets);
-    pen.write(&format!("  {words}"), theme::TEXT);
+    let [object, message] = describe(first, browser.world.secrets);
+    pen.write(&object, theme::CHANGED);
+    pen.write(&format!("  {message}"), theme::TEXT);
     if let Some(record) = here.record
         && record.len().saturating_add(2) <= pen.left()
     {

@@ -19,6 +19,7 @@ fn why_a_partition_is_offline_and_since_when() {
     let model = after(":audit 0<Enter>d");
     assert_eq!(place(&model).0, "/image/topics/byName/audit/0");
     line_with(&model, &["down", "broker 2"]);
+    line_with(&model, &["16:57:02"]);
     let model = after("<Enter>");
     line_with(&model, &["16:57:02"]);
     line_with(&model, &["offline", "audit-0"]);

@@ -182,7 +182,7 @@ fn the_record_is_that_of_the_change_beside_it() {
     let mut model = opened(DYNAMIC, (120, 40));
     keys(&mut model, "KKK");
     let here = &browser(&model).time.here;
-    assert!(here.listed[0].name.starts_with("broker "), "{here:?}");
+    assert!(here.first.as_ref().unwrap().words().starts_with("broker "), "{here:?}");
     assert_eq!(here.record, Some("BrokerRegistrationChangeRecord"));
 }
 

@@ -140,3 +140,14 @@ fn secrets_are_masked_in_tree_and_detail() {
     assert!(masked.contains("[redacted]"), "{masked}");
     assert!(!text(Secrets::Revealed).contains("[redacted]"));
 }
+
+#[test]
+fn the_details_of_a_topic_lead_to_its_partitions_and_their_brokers() {
+    let mut model = started(DEMO, (160, 50));
+    keys(&mut model, "3/^audit<Enter>");
+    line_with(&model, &["min.insync.replicas"]);
+    click_on(&mut model, "went offline", true);
+    assert_eq!(place(&model).0, "/image/topics/byName/audit/0");
+    click_on(&mut model, "down 48m", true);
+    assert_eq!(place(&model).0, "/image/cluster/brokers/2");
+}

@@ -1,15 +1,16 @@
-//! What changed between two states, an object per line. The details have the fields and the risks.
+//! What changed between two states, in the lines of `kraftlens diff`. The details have the fields and the risks.
 
 use super::grid::Column;
 use super::listing::{ListView, Listing, Row, Source};
+use super::timeline::event_time;
 use super::{View, arguments};
-use crate::diff::{Danger, Difference, Risks, Selection, diff};
+use crate::diff::{Comparison, Danger, Selection, SummaryRow, damage};
 use crate::ids::Offset;
 use crate::image::{State, Stride, Timeline};
-use crate::page::mark;
-use crate::text::{Thousands, escape};
-use crate::tui::changes::ChangedObject;
+use crate::page::{self, Page, Tone, field_rows, mark};
+use crate::text::{Thousands, counted};
 use crate::tui::fit::cut_start;
+use crate::tui::keys::Command;
 use crate::tui::pager::tone_style;
 use crate::tui::theme::Status;
 use crate::tui::time::{Here, Mark};
@@ -18,7 +19,7 @@ use crate::tui::world::World;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// The most differences that are listed; the rest are counted.
+/// The most lines that are listed.
 const MAX_LISTED: usize = 10_000;
 
 /// Which two states are compared.
@@ -80,10 +81,41 @@ impl Sides {
                 (visit(before.unwrap_or(current.here.offset))?, Some(current))
             }
         };
-        Ok(old.zip(new).map(|(old, new)| {
-            (old.state, new.state, format!("from {} to {}", old.here.describe(), new.here.describe()))
-        }))
+        let moment =
+            |here: &Here| here.time.map_or(format!("offset {}", here.offset), |time| event_time(time, world.here.time));
+        Ok(old
+            .zip(new)
+            .map(|(old, new)| (old.state, new.state, format!("from {} to {}", moment(&old.here), moment(&new.here)))))
     }
+}
+
+fn to_row(line: &SummaryRow, reveal: bool) -> Row {
+    let (status, tone) = match line.danger() {
+        Some(Danger::High) => (Status::Error, Tone::Bad),
+        Some(Danger::Medium) => (Status::Warning, Tone::Notice),
+        Some(Danger::Low) | None => (Status::Plain, Tone::Heading),
+    };
+    let mut details = Page::default();
+    details.line(&line.message, tone);
+    for change in &line.changes {
+        let difference = &change.difference;
+        let mut rows = vec![page::Row::new(difference.action.name(), difference.words()).leading_to(difference.path())];
+        rows.extend(
+            change.risks.iter().map(|risk| page::Row::new(format!("{} risk", risk.code.danger().name()), &risk.reason)),
+        );
+        rows.extend(field_rows(Some(&difference.id), &difference.fields, reveal));
+        details.gap();
+        details.rows(rows);
+    }
+    if line.count > line.changes.len() as u64 {
+        details.line(
+            format!("Press a in the list for all {}.", counted(Thousands(line.count), "object", "objects")),
+            Tone::Quiet,
+        );
+    }
+    let (sign, sign_tone) = mark(line.action);
+    let row = Row::new(status, [&format!("{sign} {}", line.subject), &line.message]).styled(0, tone_style(sign_tone));
+    row.with_details(&line.subject, details, None)
 }
 
 impl Source for Sides {
@@ -95,34 +127,34 @@ impl Source for Sides {
         vec![Column::subject(""), Column::text("")]
     }
 
-    fn load(&self, world: &World, _: bool, watch: &Watch) -> Option<Listing> {
+    fn offers(&self) -> &'static [Command] {
+        &[Command::All]
+    }
+
+    fn load(&self, world: &World, all: bool, watch: &Watch) -> Option<Listing> {
         let (before, after, sides) = match self.read(world, watch) {
             Ok(states) => states?,
             Err(why) => return Some(Listing::new(Vec::new(), why).with_summary("")),
         };
-        let risks = Risks::between(&before, &after);
-        let (mut rows, mut count) = (Vec::new(), 0);
-        let mut each = |difference: Difference| {
-            count += 1;
-            if rows.len() < MAX_LISTED {
-                let risks = risks.of(&difference);
-                let status = match risks.first().map(|risk| risk.code.danger()) {
-                    Some(Danger::High) => Status::Error,
-                    Some(Danger::Medium) => Status::Warning,
-                    Some(Danger::Low) | None => Status::Plain,
-                };
-                let changed = ChangedObject::of(difference, risks);
-                let (sign, tone) = mark(changed.action);
-                let row = Row::new(status, [format!("{sign} {}", changed.name), changed.words(world.secrets)])
-                    .styled(0, tone_style(tone));
-                let mut page = crate::page::Page::default();
-                page.rows(crate::tui::pager::field_rows(&changed.facts(Some(&before), &after, world.secrets)));
-                rows.push(row.with_details(escape(&changed.name), page, None));
-            }
-            watch.go_on(0).then_some(()).ok_or(())
+        let (selection, reveal) = (Selection::default(), world.tree().reveals());
+        let comparison = Comparison::new(&before, &after, &selection);
+        // With `all`, and so for a filter, no object hides in a group.
+        let (lines, totals) = if all {
+            let mut lines = Vec::new();
+            let totals = comparison.run(&mut |change| {
+                lines.extend((lines.len() < MAX_LISTED).then(|| comparison.row(change, reveal)));
+                watch.go_on(0).then_some(()).ok_or(())
+            });
+            (lines, totals.ok()?)
+        } else {
+            comparison.summary(reveal, &|| watch.go_on(0))?
         };
-        diff(&before, &after, &Selection::default(), &mut each).ok()?;
-        Some(Listing::new(rows, "Nothing differs.").with_summary(format!("{} {sides}", Thousands(count))))
+        let is_damaged = damage(&before).chain(damage(&after)).next().is_some();
+        let notes = [(lines.len() >= MAX_LISTED, ", not all listed,"), (is_damaged, ", incomplete because of damage,")];
+        let notes: String = notes.iter().filter(|(applies, _)| *applies).map(|(_, note)| *note).collect();
+        let rows = lines.iter().take(MAX_LISTED).map(|line| to_row(line, reveal)).collect();
+        let empty = if is_damaged { "Nothing that can be read differs." } else { "Nothing differs." };
+        Some(Listing::new(rows, empty).with_summary(format!("{}{notes} {sides}", Thousands(totals.changes))))
     }
 
     fn command_line(&self, world: &World) -> Vec<String> {

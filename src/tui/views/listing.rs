@@ -179,8 +179,16 @@ impl View for ListView {
         let all = Thousands(self.listing.rows.len() as u64);
         match &self.listing.summary {
             _ if self.is_stale => None,
-            _ if !self.matcher.is_empty() => {
-                Some(format!("{} of {all} with {}", self.shown.len(), escape(self.matcher.text())))
+            summary if !self.matcher.is_empty() => {
+                // The summary may say that the rows are incomplete.
+                let summary = summary.iter().filter(|text| !text.is_empty()).map(|text| format!(" · {text}"));
+                let text = format!(
+                    "{} of {all} with {}{}",
+                    self.shown.len(),
+                    self.matcher.text(),
+                    summary.collect::<String>()
+                );
+                Some(escape(&text).into_owned())
             }
             Some(summary) => Some(escape(summary).into_owned()).filter(|summary| !summary.is_empty()),
             None => Some(all.to_string()),

@@ -35,6 +35,7 @@ use crate::tree::Node;
 use std::path::PathBuf;
 use std::sync::Arc;
 use table::TableView;
+pub(super) use timeline::event_time;
 
 /// A screen of the registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -130,7 +130,7 @@ impl Source for Brokers {
 }
 
 /// `down 48m`. A time that only a snapshot gives is a lower bound.
-pub(super) fn broker_state(broker: &Broker, world: &World) -> (Status, String) {
+pub(in crate::tui) fn broker_state(broker: &Broker, world: &World) -> (Status, String) {
     match broker.standing() {
         Standing::Active => (Status::Good, "up".to_owned()),
         _ if world.is_stopped() => (Status::Inactive, "stopped".to_owned()),
@@ -175,7 +175,7 @@ impl Source for Topics {
     }
 
     fn columns(&self) -> Vec<Column> {
-        vec![Column::subject("name"), Column::number("partitions"), Column::bar()]
+        vec![Column::subject(""), Column::text("")]
     }
 
     fn load(&self, world: &World, _: bool, watch: &Watch) -> Option<Listing> {
@@ -188,7 +188,6 @@ impl Source for Topics {
             let lagging = judged.filter(|partition| partition.is_under_replicated()).count();
             ranked.push((Reverse([offline, lagging, topic.partitions().len()]), topic));
         }
-        let largest = ranked.iter().map(|(Reverse([.., size]), _)| *size).max().unwrap_or(0);
         if ranked.len() > MAX_TOPICS {
             ranked.select_nth_unstable_by_key(MAX_TOPICS, |(rank, topic)| (*rank, topic.name()));
             ranked.truncate(MAX_TOPICS);
@@ -197,13 +196,12 @@ impl Source for Topics {
         let rows = ranked.into_iter().map(|(Reverse([offline, lagging, size]), topic)| {
             let count = |n: usize| Thousands(n as u64);
             let (status, note) = match (offline, lagging) {
-                (0, 0) => (Status::Plain, bar(size, largest, BAR)),
-                (0, _) => (Status::Warning, "out of sync".to_owned()),
-                _ => (Status::Error, format!("{} offline", count(offline))),
+                (0, 0) => (Status::Plain, counted(count(size), "partition", "partitions")),
+                (0, _) => (Status::Warning, format!("{} of {} out of sync", count(lagging), count(size))),
+                _ => (Status::Error, format!("{} of {} offline", count(offline), count(size))),
             };
             let node = world.by_name(Node::Topic(TopicsBy::Id, topic.id()));
-            let row = Row::new(status, [topic.name(), count(size).to_string().as_str(), &note]);
-            let row = if status == Status::Plain { row.styled(2, theme::DIM) } else { row };
+            let row = Row::new(status, [&**topic.name(), &note]);
             row.with_node(node.clone()).leading_to(Target::Node(node))
         });
         let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");

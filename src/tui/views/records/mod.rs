@@ -179,6 +179,11 @@ pub(in crate::tui) fn record_at(log: &Log, offset: Offset) -> Option<RecordRef> 
     records.find_map(|record| Some(record.ok().filter(|r| r.offset() >= offset)?.reference()))
 }
 
+/// Whether a record is the one at an offset of the log, and not a later one or one of a snapshot.
+pub(in crate::tui) fn is_at_offset(world: &World, at: RecordRef, offset: Offset) -> bool {
+    log(world).origin(at).is_some_and(|origin| origin.offset == offset && !origin.in_checkpoint)
+}
+
 impl View for RecordsView {
     fn offers(&self) -> &'static [Command] {
         &[Command::All]

@@ -201,7 +201,9 @@ fn broker_lanes(
         IntervalKind::Broker { id, state: BrokerState::Down } if log.brokers.len() > room => Some(id),
         _ => None,
     });
-    let failed: Vec<i32> = failed.collect::<BTreeSet<_>>().into_iter().take(room / 2).collect();
+    let failed: BTreeSet<i32> = failed.collect();
+    let alone = if failed.len() < room { failed.len() } else { room / 2 };
+    let failed: Vec<i32> = failed.into_iter().take(alone).collect();
     let others: Vec<i32> = log.brokers.iter().copied().filter(|id| !failed.contains(id)).collect();
     let groups: Vec<&[i32]> =
         failed.chunks(1).chain(others.chunks(others.len().div_ceil(room - failed.len()).max(1))).collect();

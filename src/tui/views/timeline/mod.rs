@@ -6,7 +6,7 @@ mod lanes;
 pub(super) use brief::{open_latest, open_strip};
 
 use super::grid::{Cells, Column, Grid};
-use super::records::record_at;
+use super::records::{is_at_offset, record_at};
 use super::{About, Object, Step, Target, View, arguments, rounded};
 use crate::ids::{Offset, Timestamp};
 use crate::page::{Page, Row, Tone};
@@ -39,6 +39,8 @@ struct TimelineView {
     matcher: Matcher,
     /// The visible rows by index, each with whether it is unfolded.
     shown: Vec<(usize, bool)>,
+    /// How many rows there are while nothing is unfolded or filtered.
+    event_count: usize,
     list: List,
     grid: Grid,
     lines: Vec<Cells>,
@@ -71,7 +73,7 @@ fn why_empty(world: &World) -> &'static str {
 }
 
 /// The time of day, with the date unless it is that of `today`.
-pub(super) fn event_time(time: Timestamp, today: Option<Timestamp>) -> String {
+pub(in crate::tui) fn event_time(time: Timestamp, today: Option<Timestamp>) -> String {
     let day = |time: Timestamp| time.0.div_euclid(86_400_000);
     if today.map(day) == Some(day(time)) { format!("{:#}", Clock(time)) } else { Clock(time).to_string() }
 }
@@ -199,9 +201,8 @@ impl TimelineView {
         rows.push(Row::new("offsets", offsets).leading_to(format!("@{}", start.offset)));
         rows.extend(event.object.as_ref().map(|object| Row::new("object", object).leading_to(object)));
         page.rows(rows);
-        let own = world.state.image().log();
-        let record = record_at(own, start.offset)
-            .filter(|at| own.origin(*at).is_some_and(|origin| origin.offset == start.offset));
+        let record =
+            record_at(world.state.image().log(), start.offset).filter(|at| is_at_offset(world, *at, start.offset));
         Some(About { title: "Event".to_owned(), path: event.object.clone().unwrap_or_default(), record, page })
     }
 }
@@ -279,6 +280,7 @@ impl View for TimelineView {
             self.wanted = self.wanted.or(selected.map(|row| row.start.offset)).or(Some(world.here.offset));
             (self.log, self.toggled, self.details, self.shown) =
                 (world.events.clone(), HashSet::new(), None, Vec::new());
+            self.event_count = self.log.as_ref().map_or(0, |log| log.top_level().count());
             self.list_rows();
         }
         if let Some(offset) = self.wanted.take_if(|_| self.log.is_some()) {
@@ -293,7 +295,9 @@ impl View for TimelineView {
         }
         let lanes =
             self.log.as_ref().filter(|log| log.range.is_some() && height >= 8).map(|log| FIXED + log.brokers.len() + 1);
-        self.lanes_height = lanes.map_or(0, |lanes| lanes.min(height * 11 / 20));
+        // The lanes also get the room that a short list of events leaves.
+        let room = (height * 11 / 20).max(height.saturating_sub(self.shown.len().max(self.event_count) + 1));
+        self.lanes_height = lanes.map_or(0, |lanes| lanes.min(room));
         self.list.set_header(self.lanes_height);
         self.list.fit(self.shown.len(), height);
         self.lines =

@@ -1,0 +1,99 @@
+//! The page that describes the selection: that of `kraftlens cat`, with links to related objects.
+
+use super::bytes::Bytes;
+use crate::ids::Offset;
+use crate::kafka::codes::ConfigResourceType;
+use crate::model::{Derived, Id, origin_fields};
+use crate::page::{Page, Row, Tone, details};
+use crate::text::Thousands;
+use crate::tree::{Node, TopicsBy, Tree};
+use crate::tui::views::Object;
+use crate::tui::views::overview::broker_state;
+use crate::tui::work::Watch;
+use crate::tui::world::World;
+
+/// The most entries of a directory that are listed.
+const MAX_CHILDREN: usize = 100;
+
+/// `all` adds the empty and derived fields, and the position of the record.
+pub(super) fn describe(object: &Object, all: bool, world: &World) -> Page {
+    let at = match object {
+        Object::About(about) => return about.page.clone(),
+        Object::Node(node) => {
+            return describe_node(node, all, &Derived::with_files(&world.state, &world.input.server_properties), world);
+        }
+        Object::Record(at) => *at,
+    };
+    let mut fields = Bytes::facts(&world.state, at, world.secrets).unwrap_or_default();
+    if let Some(origin) = origin_fields(world.state.image(), at).filter(|_| all) {
+        fields.add("position", origin);
+    }
+    let mut page = Page::default();
+    page.rows(
+        fields.lines().into_iter().map(|line| Row::new("  ".repeat(line.depth) + &line.label, line.value)).collect(),
+    );
+    page
+}
+
+/// The same with the times of records before the snapshot, and the offset that last set the node. None if canceled.
+pub(super) fn refine(node: &Node, all: bool, world: &World, watch: &Watch) -> Option<(Page, Option<Offset>)> {
+    world.with_history(watch, |derived| {
+        let object = node.object().and_then(|id| derived.object(id));
+        let since = object.and_then(|object| derived.since(&object, |object| object.set_by()));
+        (describe_node(node, all, derived, world), since.filter(|since| since.is_exact).map(|since| since.offset))
+    })
+}
+
+fn describe_node(node: &Node, all: bool, derived: &Derived<'_>, world: &World) -> Page {
+    let (tree, mut page) = (Tree::new(derived.state(), world.secrets), Page::default());
+    if node.object().is_none() && node.is_directory() {
+        let found = tree.matching(node, "", MAX_CHILDREN);
+        let children = found.first.iter().filter_map(|(name, _)| Some((name, tree.child(node, name)?)));
+        page.rows(
+            children
+                .map(|(name, child)| Row::new(name, tree.note(&child).words).leading_to(tree.path(&child)))
+                .collect(),
+        );
+        match found.total - found.first.len() {
+            0 if found.total == 0 => page.line("It is empty.", Tone::Quiet),
+            0 => {}
+            more => page.line(format!("and {} more", Thousands(more as u64)), Tone::Quiet),
+        }
+        return page;
+    }
+    if let Some(why) = tree.why_offline(node) {
+        page.line(format!("Offline: {why}."), if world.is_stopped() { Tone::Quiet } else { Tone::Bad });
+    }
+    page.append(details(&tree, node, derived, all));
+    let related = related(node, world).into_iter().filter(|(_, node)| tree.object(node).is_some());
+    page.gap();
+    page.rows(related.map(|(row, node)| row.leading_to(tree.path(&world.by_name(node)))).collect());
+    page
+}
+
+/// The topic and brokers that a node belongs to.
+fn related(node: &Node, world: &World) -> Vec<(Row, Node)> {
+    let image = world.state.image();
+    let topic_row =
+        |topic: &crate::image::Topic| (Row::new("topic", &**topic.name()), Node::Topic(TopicsBy::Id, topic.id()));
+    let broker_row = |id: i32| {
+        let (_, state) = broker_state(image.cluster().brokers().get(&id)?, world);
+        Some((Row::new(format!("broker {id}"), state), Node::Object(Id::Broker(id))))
+    };
+    match node {
+        Node::Partition(_, id, number) => {
+            let Some(topic) = image.topics().by_id(*id) else { return Vec::new() };
+            let replicas =
+                topic.partition(*number).into_iter().flat_map(|partition| image.partition(partition).replicas.iter());
+            replicas.take(MAX_CHILDREN).filter_map(broker_row).chain([topic_row(topic)]).collect()
+        }
+        Node::Object(Id::Config(resource, _)) if resource.kind == ConfigResourceType::TOPIC.0 => {
+            image.topics().by_name(&resource.name).map(|topic| topic_row(topic)).into_iter().collect()
+        }
+        Node::Object(Id::Config(resource, _)) if resource.kind == ConfigResourceType::BROKER.0 => {
+            resource.name.parse().ok().and_then(broker_row).into_iter().collect()
+        }
+        Node::Object(Id::StaticConfig(id, _)) => broker_row(*id).into_iter().collect(),
+        _ => Vec::new(),
+    }
+}
