@@ -22,11 +22,6 @@ impl Progress {
 
     /// Reports progress in bytes.
     pub(crate) fn at(&mut self, done: u64, of: u64) {
-        #[cfg(feature = "tui")]
-        if crossterm::terminal::is_raw_mode_enabled().unwrap_or(false) {
-            // The command runs inside the browser, which owns the screen.
-            return;
-        }
         if self.bar.is_none() && self.began.elapsed() >= PATIENCE {
             let bar = ProgressBar::with_draw_target(Some(of), ProgressDrawTarget::stderr_with_hz(10));
             let style = "{msg} {wide_bar} {bytes} of {total_bytes}, {eta} left";

@@ -45,7 +45,7 @@ pub use theme::Theme;
 
 use crate::error::{Denied, Error, ErrorKind};
 use crate::ids::Timestamp;
-use crate::log::{self, discover};
+use crate::log;
 use crate::tree::Secrets;
 use keys::{Command, Key};
 use model::{Action, Content, Effect, Model, Reading};
@@ -175,28 +175,27 @@ pub fn run(paths: Vec<PathBuf>, options: Options) -> Result<Left, Failure> {
         flags: options.flags,
         now: now.map(Timestamp),
     };
-    let files = paths.iter().flat_map(|path| file_sizes(path)).collect();
-    let mut model = Model::new(Reading { files, watch }, settings, screen.size()?);
+    let mut model = Model::new(Reading { paths, watch }, settings, screen.size()?);
     loop {
         let asked = Instant::now();
         while let Some(event) = next {
             match handle(&mut model, event)? {
-                Next::Draw => {}
-                Next::Load(paths, copy) => read(paths, copy, options.reading.clone(), Watch::default(), sender.clone()),
-                Next::Suspend => {
-                    screen.suspend()?;
-                    fit(&mut model, &screen)?;
+                None => {}
+                Some(Effect::Load(paths, copy)) => {
+                    read(paths, copy, options.reading.clone(), Watch::default(), sender.clone());
                 }
-                Next::TakeAgain => {
-                    screen.take_again()?;
-                    fit(&mut model, &screen)?;
+                Some(effect @ (Effect::Suspend | Effect::Resume)) => {
+                    if effect == Effect::Suspend { screen.suspend() } else { screen.take_again() }?;
+                    let (columns, rows) = screen.size()?;
+                    model.update(Action::Resize(columns, rows));
                 }
-                Next::Copy => {
+                Some(Effect::Copy) => {
                     if let Some(text) = model.copied.last() {
                         screen.copy(text)?;
                     }
                 }
-                Next::Leave(signal) => {
+                Some(effect @ (Effect::Quit | Effect::Signal(_))) => {
+                    let signal = if let Effect::Signal(signal) = effect { Some(signal) } else { None };
                     drop(screen);
                     let copied = std::mem::take(&mut model.copied);
                     // The process ends: millions of partitions need not be freed one by one.
@@ -225,64 +224,28 @@ fn wait(events: &Receiver<Event>, busy: bool) -> Option<Event> {
     events.recv().ok()
 }
 
-/// Makes the model as large as the screen.
-fn fit(model: &mut Model, screen: &terminal::Screen) -> Result<(), Failure> {
-    let (columns, rows) = screen.size()?;
-    model.update(Action::Resize(columns, rows));
-    Ok(())
-}
-
-/// What is left to do after an event.
-enum Next {
-    Draw,
-    /// Read these paths, and open this copy or the newest.
-    Load(Vec<PathBuf>, Option<PathBuf>),
-    /// Give the screen back until the process is continued.
-    Suspend,
-    /// Take the screen once more.
-    TakeAgain,
-    Copy,
-    /// Asked by a signal, or by a key.
-    Leave(Option<i32>),
-}
-
-impl Next {
-    fn after(effect: Option<Effect>) -> Self {
-        match effect {
-            None => Self::Draw,
-            Some(Effect::Quit) => Self::Leave(None),
-            Some(Effect::Copy) => Self::Copy,
-            Some(Effect::Load(paths, copy)) => Self::Load(paths, copy),
-            Some(Effect::Suspend) => Self::Suspend,
-        }
-    }
-}
-
-fn handle(model: &mut Model, event: Event) -> Result<Next, Failure> {
-    let action = match event {
-        Event::Key(key) => return Ok(Next::after(model.press(key))),
-        Event::Does(action) => Some(action),
+fn handle(model: &mut Model, event: Event) -> Result<Option<Effect>, Failure> {
+    Ok(match event {
+        Event::Key(key) => model.press(key),
+        Event::Does(action) => model.update(action),
         Event::Paste(text) => {
             paste(model, &text);
             None
         }
-        Event::Read(Err(error)) if matches!(model.content, Content::Loading(_)) => {
-            return Err(Failure::Load(error));
-        }
+        Event::Read(Err(error)) if matches!(model.content, Content::Loading(_)) => return Err(Failure::Load(error)),
         Event::Read(result) => {
-            Some(Action::Loaded(Box::new(result.map(|loaded| *loaded).map_err(|error| why(&error)))))
+            model.update(Action::Loaded(Box::new(result.map(|loaded| *loaded).map_err(|error| why(&error)))))
         }
-        Event::Worked => Some(Action::Worked),
+        Event::Worked => model.update(Action::Worked),
         Event::Panicked => return Err(Failure::Panicked(terminal::panics())),
         #[cfg(unix)]
-        Event::Stop => return Ok(Next::Suspend),
+        Event::Stop => Some(Effect::Suspend),
         #[cfg(unix)]
-        Event::Continued => return Ok(Next::TakeAgain),
+        Event::Continued => Some(Effect::Resume),
         #[cfg(unix)]
-        Event::End(signal) => return Ok(Next::Leave(Some(signal))),
-        Event::Gone => return Ok(Next::Leave(None)),
-    };
-    Ok(Next::after(action.and_then(|action| model.update(action))))
+        Event::End(signal) => Some(Effect::Signal(signal)),
+        Event::Gone => Some(Effect::Quit),
+    })
 }
 
 /// Why something could not be read, in one line.
@@ -313,34 +276,6 @@ fn read(paths: Vec<PathBuf>, copy: Option<PathBuf>, options: log::Options, watch
         // Nobody listens any more when the user has left.
         let _ = events.send(event);
     });
-}
-
-/// The segments and snapshots at a path with their sizes, the largest first; what cannot be listed is
-/// left out.
-fn file_sizes(path: &Path) -> Vec<(String, u64)> {
-    let size = |path: &Path| Some((file_name(path), path.metadata().ok()?.len()));
-    if path.is_file() {
-        return size(path).into_iter().collect();
-    }
-    // What is in an archive is not known before it is read.
-    if !path.is_dir() {
-        return Vec::new();
-    }
-    let found = log::Options::default().storage(path).and_then(|files| discover(&files, path)).unwrap_or_default();
-    let files = found
-        .metadata_dirs
-        .iter()
-        .filter_map(|folder| folder.read_dir().ok())
-        .flatten()
-        .filter_map(Result::ok)
-        .map(|entry| entry.path())
-        .filter(|path| {
-            let extension = path.extension().and_then(|e| e.to_str());
-            matches!(extension, Some("log" | "checkpoint"))
-        });
-    let mut sizes: Vec<_> = files.filter_map(|path| size(&path)).collect();
-    sizes.sort_by(|a, b| b.1.cmp(&a.1).then_with(|| a.0.cmp(&b.0)));
-    sizes
 }
 
 fn file_name(path: &Path) -> String {

@@ -42,12 +42,15 @@ pub(super) enum Action {
 /// A side effect for the event loop to perform.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Effect {
-    /// Leave.
     Quit,
+    /// Leave, and end by this signal.
+    Signal(i32),
     /// Read these paths in the background, and open this copy or the newest.
     Load(Vec<PathBuf>, Option<PathBuf>),
     /// Give the terminal back until the process is continued.
     Suspend,
+    /// Take the terminal again.
+    Resume,
     /// Put the last text of [`Model::copied`] on the clipboard.
     Copy,
 }
@@ -90,8 +93,7 @@ pub(super) enum Mode {
 /// What is being read.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reading {
-    /// Files with their sizes, raw.
-    pub(super) files: Vec<(String, u64)>,
+    pub(super) paths: Vec<PathBuf>,
     /// How far it is.
     pub(super) watch: Watch,
 }

@@ -1,39 +1,19 @@
 //! The loading screen.
-//!
-//! ```text
-//! reading … 45%                                              q: quit
-//! ████████████████████████████
-//!
-//!   253.4 MiB  00000000000050000000-0000000040.checkpoint
-//!   1.0 MiB    00000000000050000000.log
-//! ```
 
-use crate::text::{ByteSize, PadLeft, escape};
+use crate::text::escape;
 use crate::tui::model::Reading;
-use crate::tui::pen::Pen;
 use crate::tui::theme;
 use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
+use ratatui::layout::{Constraint, Rect};
+use ratatui::widgets::{LineGauge, Widget as _};
 
 pub(super) fn draw(reading: &Reading, area: Rect, buffer: &mut Buffer) {
-    let mut pen = Pen::new(buffer, area);
-    pen.write_right("q: quit", theme::DIM);
+    let paths: Vec<_> = reading.paths.iter().map(|path| escape(&path.to_string_lossy()).into_owned()).collect();
+    let block = super::block(false).title(format!(" {} ", paths.join(" "))).title_bottom(" q quit ");
+    // The bytes are checked before anything is counted, which takes the shorter part of the time.
     let percent = reading.watch.percent();
-    let words = match percent {
-        // The bytes are checked first, which takes the shorter part of the time.
-        0 => "reading …".to_owned(),
-        percent => format!("reading … {percent}%"),
-    };
-    pen.write(&words, theme::TITLE);
-    let done = usize::from(area.width).saturating_mul(percent) / 100;
-    let mut bar = Pen::at(buffer, area, area.top().saturating_add(1));
-    bar.write(&"█".repeat(done), theme::ACCENT);
-    let body = area.top().saturating_add(3)..area.bottom();
-    for ((name, size), y) in reading.files.iter().zip(body) {
-        let mut pen = Pen::at(buffer, area, y);
-        let size = format!("{:#}", ByteSize(*size));
-        pen.write(&PadLeft(&size, 12).to_string(), theme::DIM);
-        pen.skip(2);
-        pen.write(&escape(name), theme::TEXT);
-    }
+    let label = if percent == 0 { " reading … ".to_owned() } else { format!(" reading … {percent}% ") };
+    let gauge = LineGauge::default().block(block).label(label).ratio(percent as f64 / 100.0).filled_symbol("━");
+    let area = area.centered(Constraint::Max(80), Constraint::Length(3));
+    gauge.filled_style(theme::ACCENT).unfilled_style(theme::DIM).render(area, buffer);
 }

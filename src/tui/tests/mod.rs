@@ -174,16 +174,13 @@ fn screens() {
 }
 
 #[test]
-fn loading_shows_progress_and_files() {
-    let files =
-        vec![("00000000000000000005-0000000001.checkpoint".to_owned(), 265_289_728), ("\x1b[2J.log".to_owned(), 12)];
+fn loading_shows_the_path_and_progress() {
     let watch = Watch::default();
     watch.expect(1000);
     watch.go_on(450);
-    let model = Model::new(Reading { files, watch }, settings(Secrets::Masked), (80, 24));
-    for texts in [&["45%"][..], &["253.0 MiB", ".checkpoint"], &["\\x1b[2J.log"]] {
-        line_with(&model, texts);
-    }
+    let model = Model::new(Reading { paths: vec!["\x1b[2J.log".into()], watch }, settings(Secrets::Masked), (80, 24));
+    line_with(&model, &["45%"]);
+    line_with(&model, &["\\x1b[2J.log"]);
 }
 
 /// The broker's copy ends before the controllers' copies.
