@@ -507,9 +507,10 @@ impl Browser {
             None => self.view().map(|view| view.command_line(world)).unwrap_or_default(),
         };
         let command = arguments.first().cloned().unwrap_or_default();
-        let is_about_cluster = matches!(&*command, "info" | "audit" | "compare") && !world.input.copies.is_empty();
+        // Of several copies, most commands read only the one that is open.
+        let reads_all = matches!(&*command, "info" | "audit" | "compare") || world.input.copies.is_empty();
         let own = [world.state.image().log().path().to_owned()];
-        let paths = if is_about_cluster { world.input.paths.as_slice() } else { &own };
+        let paths = if reads_all && !world.input.paths.is_empty() { world.input.paths.as_slice() } else { &own };
         // The kind of a list, and the old side of a diff, come before PATH.
         let has_operand = matches!(&*command, "list" | "diff") && arguments.get(1).is_some_and(|a| !a.starts_with('-'));
         let index = (1 + usize::from(has_operand)).min(arguments.len());

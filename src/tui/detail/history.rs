@@ -1,6 +1,6 @@
 //! The history of an object, newest first, read from the earliest available state.
 
-use crate::history::{Bounds, Event, History};
+use crate::history::{Bounds, Event, EventKind, History};
 use crate::log::Base;
 use crate::model::Query;
 use crate::page::{Page, Row, Tone, event_summary, event_tone};
@@ -21,6 +21,9 @@ pub(super) fn load(query: Query, world: &World, watch: &Watch) -> Option<Page> {
     let log = Arc::new(here.again(None, Base::History).unwrap_or_else(|_| here.up_to(None)));
     let (mut events, mut omitted) = (VecDeque::new(), 0);
     let history = History::new(&log, query, Bounds::default(), |event: &Event<'_>| {
+        if event.kind == EventKind::Snapshot {
+            return;
+        }
         if events.len() >= MAX_LISTED {
             events.pop_front();
             omitted += 1;

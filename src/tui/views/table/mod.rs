@@ -161,12 +161,6 @@ impl TableView {
                     {
                         return broker_list(&ids, image);
                     }
-                    // Kafka's own notation would be `1.048576E7`.
-                    if self.kind == Kind::Quota
-                        && let Value::Real(number) = table.value(field, object)
-                    {
-                        return number.to_string().into();
-                    }
                     let mut text = String::new();
                     field.write(object, Some(table.derived()), &mut Text::new(&mut text, Form::Cell, table.reveals()));
                     // The directory is the same for most files, and the name is what tells them apart.
