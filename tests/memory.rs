@@ -89,7 +89,7 @@ fn the_browser_takes_at_most_25_bytes_a_partition() {
         ("44", "Brokers: "),
         ("t", "Tree: "),
         // The history of a partition reads the log again.
-        (":partitions<Enter>H", "set before offset"),
+        (":partitions<Enter>H", "in the snapshot"),
     ] {
         HEAP.reset_peak_usage();
         let screen = browser.press(keys).finish();

@@ -45,6 +45,9 @@ impl EventLog {
     /// Replays the whole log of the state, whatever moment that is at. None if canceled.
     pub(super) fn read(world: &World, watch: &Watch) -> Option<Self> {
         let own = world.state.image().log();
+        if own.segments().is_empty() && !own.has_older_history() {
+            return Some(Self::default());
+        }
         // If the files are gone, the history begins where the state does.
         let log = Arc::new(own.again(None, Base::History).unwrap_or_else(|_| own.up_to(None)));
         let options = HistoryOptions { reveal: world.secrets == Secrets::Revealed, ..HistoryOptions::default() };
