@@ -116,7 +116,7 @@ fn commands_of_the_shell_free_what_they_read() {
     let path = large::checkpoint(folder.path(), 200, 20);
     let path = path.to_str().unwrap();
     for words in [&["info"][..], &["list", "brokers"], &["diff", path], &["ls", "--compat"]] {
-        let command = kraftlens::cli::HeadlessApp::new([&["shell", path], words].concat()).unwrap();
+        let command = kraftlens::cli::Rehearsal::new([&["shell", path], words].concat()).unwrap();
         assert!(!command.run().unwrap()[0].is_empty(), "{words:?}");
         let before = HEAP.current_usage();
         command.run().unwrap();
