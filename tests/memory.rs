@@ -75,6 +75,8 @@ fn the_browser_takes_at_most_25_bytes_a_partition() {
     let count = (topics * partitions) as usize;
     let before = HEAP.current_usage();
     let mut browser = HeadlessApp::new(state);
+    // The diagnosis and the past of the nodes each replay the log into an image of their own, and free it again.
+    browser.finish();
     let mut wide = Vec::new();
     for (keys, seen) in [
         ("", "Brokers: "),
@@ -92,7 +94,15 @@ fn the_browser_takes_at_most_25_bytes_a_partition() {
         (":partitions<Enter>H", "in the snapshot"),
     ] {
         HEAP.reset_peak_usage();
-        let screen = browser.press(keys).finish();
+        // A key at a time, as a person types: `<Enter>` is one.
+        let mut is_named = false;
+        for key in keys.split_inclusive(|c| {
+            is_named = c == '<' || is_named && c != '>';
+            !is_named
+        }) {
+            browser.press(key).finish();
+        }
+        let screen = browser.finish();
         assert!(screen.contains(seen), "{keys}:\n{screen}");
         let each = |bytes: usize| {
             let own = bytes.saturating_sub(before).saturating_sub(FIXED);

@@ -51,7 +51,7 @@ impl EventLog {
         // If the files are gone, the history begins where the state does.
         let log = Arc::new(own.again(None, Base::History).unwrap_or_else(|_| own.up_to(None)));
         let options = HistoryOptions { reveal: world.secrets == Secrets::Revealed, ..HistoryOptions::default() };
-        let history = ClusterHistory::read(&log, &options, watch)?;
+        let history = world.with_history(watch, |_| ClusterHistory::read(&log, &options, watch))??;
         let mut times: Vec<i64> = history.all_events().iter().map(|event| event.start.time.0).collect();
         times.sort_unstable();
         let mut rows = Vec::new();

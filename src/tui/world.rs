@@ -200,7 +200,8 @@ impl World {
         watch: &Watch,
         read: impl for<'a> FnOnce(&'w Derived<'a>) -> T,
     ) -> Option<T> {
-        // A replay cannot be interrupted, so those of moments that were left meanwhile must not even start.
+        // A replay cannot be interrupted, so those of moments that were left meanwhile must not even start. One at a
+        // time also bounds the memory.
         let _alone = self.replay.lock();
         watch.go_on(0).then(|| self.derived.with_dependent(|_, derived| read(derived)))
     }

@@ -52,6 +52,10 @@ impl Source for Controllers {
     }
 
     fn load(&self, world: &World, _: bool, watch: &Watch) -> Option<Listing> {
+        // The verdict comes first, and two replays at once would double the memory.
+        if self.is_brief && world.health.is_none() {
+            return Some(Listing::new(Vec::new(), "reading …").with_summary(""));
+        }
         let lives = ControllerLife::all(world.state.image(), world.node_history(watch)?);
         let rows = lives.iter().map(|life| {
             let status = match life.state {

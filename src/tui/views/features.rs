@@ -47,8 +47,9 @@ impl Source for Features {
                 continue;
             };
             let request = Request::release(known, Kind::Upgrade);
+            let files = &world.input.server_properties;
             let answered =
-                preflight(tree.state(), &request, &Given::default(), &[Reading::Stock, Reading::Patched], &[]);
+                preflight(tree.state(), &request, &Given::default(), &[Reading::Stock, Reading::Patched], files);
             let (status, verdict) = describe(&answered.answers);
             let details = page::preflight(&answered, false);
             let title = format!("upgrade to {release}");
