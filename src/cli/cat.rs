@@ -11,7 +11,7 @@ use crate::tree::Node;
 use clap::Args;
 use std::path::PathBuf;
 
-/// Show an object: a topic with its configs, partitions, ACLs and last changes
+/// Show an object, such as a topic with its configs and partitions
 ///
 /// Paths may contain the wildcards ? * and {a,b}; quote them for your shell. A name in double quotes is literal, with
 /// the escapes \" \\ and \n.

@@ -214,7 +214,7 @@ impl Common {
         match found {
             Ok(found)
                 if found.metadata_dirs.len() > 1
-                    || found.metadata_dirs.is_empty() && found.files.len() + found.archives.len() > 0 =>
+                    || found.metadata_dirs.is_empty() && !(found.files.is_empty() && found.archives.is_empty()) =>
             {
                 self.chosen(path)
             }

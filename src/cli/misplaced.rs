@@ -50,8 +50,7 @@ fn hint_where(all: &Command, args: &[String], exists: &dyn Fn(&str) -> bool) -> 
         let (path, word) = (shell_word(path), shell_word(word));
         return Some(format!("PATH comes first: kraftlens {first} {path} {word}"));
     }
-    let one = if first == "info" { "one PATH, which may be a directory of nodes" } else { "one PATH" };
-    (!OF_SEVERAL.contains(&first.as_str())).then(|| format!("{first} takes {one}; `compare` takes several"))
+    (!OF_SEVERAL.contains(&first.as_str())).then(|| format!("{first} takes one PATH; `compare` takes several"))
 }
 
 #[cfg(test)]
@@ -67,7 +66,8 @@ mod tests {
             ("list --at 7 DIR topics", "KIND comes first: kraftlens list topics DIR"),
             ("list topics DIR", ""),
             ("history -o json payments-0 DIR", "PATH comes first: kraftlens history DIR payments-0"),
-            ("info DIR DIR", "info takes one PATH, which may be a directory of nodes; `compare` takes several"),
+            ("info DIR DIR", ""),
+            ("growth DIR DIR", "growth takes one PATH; `compare` takes several"),
             ("diff DIR DIR", ""),
             // Skip the values of flags.
             ("audit DIR --baseline DIR", ""),

@@ -55,7 +55,8 @@ pub(super) fn check(cluster: &Cluster, index: NodeRef, best: &Known) -> (Disks, 
         problems.extend(check_without_log(node).or_else(|| check_bare(cluster, node)).into_iter().collect());
     }
     problems.extend(check_deleted(node, best).into_iter().collect());
-    if node.is_blank() {
+    // A new node has yet to register. Formatting from 3.7 on writes a directory.id.
+    if node.is_blank() && node.directory_id().is_some() {
         problems.make_remarks(&[Code::UnregisteredNode]);
     }
     // The broker may have access that this user lacks.
@@ -80,12 +81,18 @@ fn check_missing(node: &Node, disks: &Disks, registered: &[Uuid], problems: &mut
     let (dirs, Some(id)) = (&node.log_dirs, node.id()) else { return };
     let was_here =
         |replica: &Missing| dirs.iter().any(|dir| dir.listed.contains(&(replica.topic.to_string(), replica.partition)));
+    let is_used = |dir: &LogDir| node.log.storage().is_file(&dir.path.join(".lock"));
     if dirs.iter().all(|dir| dir.folders.is_empty()) {
         if disks.missing.iter().any(was_here) {
             let summary = format!("all partition directories of broker {id} are missing");
             let fix = Fix::new("unless they were left out of this copy, restore them before the broker starts");
             let problem = Problem::new(Code::MissingReplica, Place::file(node.path()), summary);
             problems.push(problem.kafka("recreates them empty").fix(fix));
+        } else if node.log.folder().is_none() && (node.config.is_some() || dirs.iter().any(is_used)) {
+            // Nobody collects evidence and leaves out the metadata log too: this disk was wiped, or is not mounted.
+            if !problems.counts().any(|(code, ..)| code == Code::AbsentDirectory) {
+                missing(id.0, &disks.missing, problems);
+            }
         } else if node.log.folder().is_some() && node.has_records() {
             problems.retain_codes(|code| code != Code::AbsentDirectory);
             problems.make_remarks(&[Code::UnregisteredDirectory]);

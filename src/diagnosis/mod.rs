@@ -160,6 +160,10 @@ fn follows_from(symptom: &Cause, cause: &Cause) -> bool {
         Code::RecordsAtRisk | Code::EmptyVoter => {
             matches!(code, Code::EmptyVoter | Code::NoIdentity) && is_on_its_nodes
         }
+        Code::DuplicateNodeId => code == Code::SERVER_PROPERTIES && is_on_its_nodes,
+        Code::AbsentDirectory => {
+            code == Code::NoIdentity && is_on_its_nodes && cause.problem.severity == Severity::Error
+        }
         Code::TooFewVoters => code == Code::NoIdentity && cause.needs_action(),
         Code::ClusterIdMismatch => code == Code::NeverElected || code == Code::EmptyVoter && is_on_its_nodes,
         Code::MetadataBehindData => matches!(
@@ -195,7 +199,12 @@ fn link(mut causes: Vec<Cause>, cluster: &Cluster) -> Vec<Cause> {
             symptom.problem.severity = Severity::Info;
         }
         match causes.iter_mut().find(|cause| follows_from(&symptom, cause)) {
-            Some(cause) => cause.absorb(symptom),
+            Some(cause) => {
+                if cause.needs_action() {
+                    cause.problem.severity = cause.problem.severity.max(symptom.problem.severity);
+                }
+                cause.absorb(symptom);
+            }
             None => causes.insert(index, symptom),
         }
     }

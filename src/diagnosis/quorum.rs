@@ -254,8 +254,11 @@ fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     }
     let is_holder = |&node: &NodeRef| election.has_usable_log(node) && election.lacks_from(node, source).is_none();
     let mut holders: Vec<NodeRef> = voting.iter().copied().filter(is_holder).collect();
-    let vote = if holders.is_empty() { ", which has no vote" } else { "" };
-    holders.extend(holders.is_empty().then_some(source));
+    let mut vote = "";
+    if holders.is_empty() {
+        holders.extend(cluster.refs().filter(|node| is_holder(node) && cluster.agrees_with_best(*node)));
+        vote = verb(&holders, ", which has no vote", ", which have no vote");
+    }
     let last = startups[source].log_end.1.plus(-1);
     let offsets = if from == last { format!("offset {from} is") } else { format!("offsets {from} to {last} are") };
     let summary = format!("{offsets} only on {}{vote}", cluster.names(&holders));

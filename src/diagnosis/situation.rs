@@ -117,7 +117,7 @@ impl Situation {
         let count = counted(problems, "problem", "problems");
         match self {
             Self::Running { last, .. } | Self::PartOfIt { last } => format!("{count} {}", on(last.time)),
-            Self::LogGone => count,
+            Self::LogGone | Self::NeverStarted => count,
             _ => format!("{count}. {}", self.words()),
         }
     }

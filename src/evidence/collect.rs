@@ -43,6 +43,9 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &Option
         collector.search(path);
     }
     let mut nodes = collector.load_nodes();
+    if let [node] = nodes.as_mut_slice() {
+        collector.add_empty_disks(node, paths);
+    }
     assign_configs(&mut nodes, configs);
     nodes.sort_by(|a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
     let mut evidence = collector.evidence;
@@ -143,6 +146,22 @@ impl Collector<'_> {
             self.add_unformatted(&path, &mut nodes);
         }
         nodes
+    }
+
+    /// Takes given paths that look like empty log directories for the disks that a broker has registered, and that are not here.
+    fn add_empty_disks(&mut self, node: &mut Node, paths: &[PathBuf]) {
+        let Some(id) = node.id().filter(|_| !node.log_dirs.is_empty()) else { return };
+        let is_trace =
+            |entry: &PathBuf| ["lost+found", "remote-log-index-cache"].iter().any(|name| entry.ends_with(name));
+        for path in paths {
+            if self.evidence.ignored.iter().any(|error| error.place().file.as_deref() == Some(path))
+                && self.files(path).list(path).is_ok_and(|all| all.is_empty() || all.iter().any(is_trace))
+                && registered(node.state().image(), id.0).len() > node.log_dirs.len()
+            {
+                node.log_dirs.extend(LogDir::read(path, self.options));
+                self.evidence.ignored.retain(|error| error.place().file.as_deref() != Some(path));
+            }
+        }
     }
 
     fn load_without_log(&mut self, dir: LogDir, nodes: &mut Vec<Node>) {

@@ -38,7 +38,7 @@ pub enum ForkKind {
     SplitBrain,
     /// The rejected side is a new log, which its nodes began after they were formatted again.
     Reformatted,
-    /// A disk was restored to an earlier state and went on from there. The rejected side is its former future.
+    /// A disk was restored to an earlier state and continued from there. The rejected side is its former future.
     Reset,
 }
 

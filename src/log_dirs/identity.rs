@@ -170,7 +170,11 @@ pub(super) fn registration(
     };
     let is_foreign = |dir: &LogDir| dir.id().is_some_and(owned);
     for dir in dirs.iter().filter(|dir| dir.properties().is_some()) {
-        for problem in of_log_dir(state, (NodeId(node), dir.id()), dir.metadata.is_some()) {
+        // A node's only disk gets the metadata at the next start, unless it is one of a broker's other disks.
+        let is_new = dirs.len() == 1
+            && dir.folders.is_empty()
+            && dir.id().is_some_and(|id| !registered(image, node).contains(&id));
+        for problem in of_log_dir(state, (NodeId(node), dir.id()), dir.metadata.is_some() || is_new) {
             // A problem in the metadata is the same for every node, so report it once.
             if !problems.kept().contains(&problem) {
                 problems.push(problem);
@@ -210,8 +214,9 @@ pub(super) fn registration(
                 .kafka("registers it at the next start of the broker"),
         );
     }
-    // A log directory with an unknown id may be the missing one.
-    let all_tell = dirs.iter().all(|dir| dir.properties().is_some());
+    // A log directory with an unknown id may be the missing one, unless it is empty.
+    let all_tell =
+        dirs.iter().all(|dir| dir.properties().is_some() || dir.folders.is_empty() && dir.metadata.is_none());
     for id in registered(image, node) {
         if !all_tell || dirs.iter().any(|dir| dir.id() == Some(id)) {
             continue;

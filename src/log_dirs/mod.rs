@@ -93,10 +93,9 @@ fn check_names(dir: &LogDir, is_metadata_only: bool, problems: &mut Problems) {
         );
     }
     // A renamed metadata directory is reported with its log.
-    let is_other =
-        |name: &&Box<str>| !is_metadata_only && (dir.metadata.is_some() || !name.starts_with(name::METADATA));
-    for name in dir.unexpected.iter().filter(is_other) {
-        let (place, summary) = (Place::file(dir.path.join(&**name)), format!("{name} is not a partition directory"));
+    let is_other = |name: &&str| !is_metadata_only && (dir.metadata.is_some() || !name.starts_with(name::METADATA));
+    for name in dir.unexpected.iter().map(AsRef::as_ref).filter(is_other) {
+        let (place, summary) = (Place::file(dir.path.join(name)), format!("{name} is not a partition directory"));
         problems.push(refuses(Problem::new(Code::UnexpectedDirectory, place, summary)));
     }
 }

@@ -78,7 +78,10 @@ pub fn about(cause: &Cause) -> Vec<Row> {
     let problem = &cause.problem;
     let mut rows: Vec<Row> = consequences(problem).chain(labeled_details(problem)).collect();
     rows.extend(objects(problem, NAMED));
-    if problem.evidence.is_none() && problem.place != Place::default() && (problem.details.is_empty() || problem.place.offset.is_some()) {
+    if problem.evidence.is_none()
+        && problem.place != Place::default()
+        && (problem.details.is_empty() || problem.place.offset.is_some())
+    {
         // Files in the metadata directory need no path.
         let dir = problem.place.file.as_deref().and_then(Path::parent);
         rows.push(Row::new("at", place(&problem.place, dir.filter(|dir| dir.ends_with("__cluster_metadata-0")))));

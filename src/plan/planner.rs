@@ -29,6 +29,9 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
     };
     let is_troubled = diagnosis.problems().any(|cause| match cause.scope {
         Scope::Quorum | Scope::Files => true,
+        Scope::Node if cause.problem.code == Code::REPLACED_VOTER_DIRECTORY => {
+            cause.nodes.iter().any(|&node| !cluster.nodes[node].has_records())
+        }
         Scope::Node => matches!(cause.problem.code, Code::MissingEnd | Code::NoIdentity | Code::BadSideFile),
         Scope::State => false,
     });
@@ -179,7 +182,10 @@ impl Planner<'_> {
             return;
         };
         let is_reformatted = self.nodes_with(Code::ReformattedVoter).contains(&index);
-        let is_blank = (!node.has_records() || is_reformatted) && node.log_dirs.len() == 1 && dir.folders.is_empty();
+        let is_blank = (!node.has_records() || is_reformatted)
+            && node.log_dirs.len() == 1
+            && dir.folders.is_empty()
+            && !self.diagnosis.problems().any(|cause| lacks_replicas(cause) && cause.nodes.contains(&index));
         let voter = self.voters.directories.get(&id).copied();
         let directory =
             if needs_vote || node.identity().is_none() { voter.or(node.directory_id()) } else { node.directory_id() };
@@ -290,6 +296,11 @@ impl Planner<'_> {
         intact.retain(|node| !refilled.contains(node) && election.cluster.nodes[*node].has_records());
         let is_complete = |node: &NodeRef| election.lacks_from(*node, source).is_none();
         let majority = self.voters.majority();
+        // A voter that has forgotten its vote joins later, if the others can do without it.
+        let mindful: Vec<NodeRef> = intact.iter().copied().filter(|&node| !self.forgets_its_vote(node)).collect();
+        if mindful.len() >= majority && mindful.iter().any(is_complete) {
+            intact = mindful;
+        }
         if intact.len() >= majority && intact.iter().any(is_complete) {
             let mut first = intact;
             if !election.possible_leaders(&first).iter().all(is_complete) {
@@ -300,7 +311,7 @@ impl Planner<'_> {
             }
             let edited = self.edited_nodes();
             let must_stop_all =
-                self.diagnosis.has(Code::VoterListsDiffer) || edited.iter().any(|&node| self.forgets_its_vote(node));
+                self.diagnosis.has(Code::VoterListsDiffer) || first.iter().any(|&node| self.forgets_its_vote(node));
             let is_stopped = |node: &NodeRef| {
                 has_fork
                     || refilled.contains(node)
@@ -326,13 +337,16 @@ impl Planner<'_> {
     /// A voter without its quorum-state must not hear from the others that it is their leader.
     // Checked with Kafka 4.4.0: it stops, with "leader ... is inconsistent with current leader".
     fn forget_former_leader(&mut self, restart: &mut Restart) {
-        let leader_of = |node: NodeRef| Some(self.simulation.node(node).log.side_files().quorum_state.as_ref()?.leader_id);
+        let leader_of =
+            |node: NodeRef| Some(self.simulation.node(node).log.side_files().quorum_state.as_ref()?.leader_id);
         let first = restart.first.iter().copied();
         let unaware = first.clone().filter(|&node| leader_of(node).is_none());
         let unaware: Vec<_> = unaware.filter_map(|node| self.cluster.nodes[node].id()).collect();
-        let followers: Vec<NodeRef> = first.filter(|&node| leader_of(node).is_some_and(|id| unaware.contains(&id))).collect();
+        let followers: Vec<NodeRef> =
+            first.filter(|&node| leader_of(node).is_some_and(|id| unaware.contains(&id))).collect();
         for node in followers {
-            let paths = self.simulation.node(node).metadata_dir().map(|dir| dir.join("quorum-state")).into_iter().collect();
+            let paths =
+                self.simulation.node(node).metadata_dir().map(|dir| dir.join("quorum-state")).into_iter().collect();
             self.edit(node, FileEdit::MoveAway { paths });
             restart.stopped = self.only_current(&[restart.stopped.clone(), self.controllers()].concat());
         }
@@ -453,12 +467,13 @@ impl Planner<'_> {
 
     /// Brokers that lack the only complete replica of a partition.
     fn emptied_brokers(&self) -> Vec<NodeRef> {
-        let is_emptied = |cause: &&Cause| {
-            cause.problem.severity == Severity::Error
-                && matches!(cause.problem.code, Code::MissingReplica | Code::AbsentDirectory)
-        };
-        let mut nodes: Vec<NodeRef> =
-            self.diagnosis.causes.iter().filter(is_emptied).flat_map(|cause| cause.nodes.clone()).collect();
+        let mut nodes: Vec<NodeRef> = self
+            .diagnosis
+            .causes
+            .iter()
+            .filter(|cause| lacks_replicas(cause))
+            .flat_map(|cause| cause.nodes.clone())
+            .collect();
         nodes.retain(|&node| !self.diagnosis.disks[node].last_copies.is_empty());
         nodes.sort_unstable();
         nodes.dedup();
@@ -581,13 +596,24 @@ impl Planner<'_> {
                 let is_handled = |node: &NodeRef| self.handled.contains(node) || !self.current.contains(node);
                 has_steps && cause.nodes.iter().all(is_handled) && !code.depends_on_release()
             }
-            Scope::Node | Scope::State => false,
+            Scope::Node => self.plan.steps.iter().any(|step| match &step.action {
+                Action::Edit { edit: FileEdit::MoveAway { paths }, .. } => {
+                    paths.iter().any(|path| Some(&**path) == cause.problem.place.file.as_deref())
+                }
+                _ => false,
+            }),
+            Scope::State => false,
         };
         match code.help().filter(|_| cause.problem.fixes.is_empty() && !is_handled) {
             Some(help) => vec![Fix::new(clause(help.advice))],
             None => cause.problem.fixes.clone(),
         }
     }
+}
+
+/// Whether a cause is that a broker lacks replicas which no other broker can simply refill.
+fn lacks_replicas(Cause { problem, .. }: &Cause) -> bool {
+    problem.severity == Severity::Error && matches!(problem.code, Code::MissingReplica | Code::AbsentDirectory)
 }
 
 /// The last offset that a node has, or is known to have had.

@@ -76,7 +76,7 @@ impl<'a> Election<'a> {
             return None;
         }
         let has_records_from = match log.segments().first().map(LogFile::kind) {
-            Some(FileKind::Segment { base }) => base <= from,
+            Some(FileKind::Segment { base }) => base <= from && log.log_end() >= Some(end),
             _ => false,
         };
         let is_shutdown = !self.cluster.is_damaged(node) && Shutdown::of(log).is_some_and(|stop| stop.begin <= from);

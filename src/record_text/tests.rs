@@ -73,6 +73,10 @@ fn paths_lead_back_to_their_objects() {
                 continue;
             };
             let kind = id.kind();
+            // No record is about a static voter: it is only named in elections.
+            if kind == Kind::Voter && state.image().quorum().voter_history().is_empty() {
+                continue;
+            }
             kinds.insert(kind);
             let query: Query = path.parse().unwrap();
             // The directory selects among all objects, and the leaf among those.

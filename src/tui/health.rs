@@ -3,7 +3,7 @@
 use super::work::Watch;
 use super::world::Input;
 use crate::audit::rule;
-use crate::diagnosis::{DiagnoseOptions, Situation};
+use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
 use crate::error::Error;
 use crate::evidence::{Cluster, Incomplete, Node, collect};
 use crate::ids::{Offset, Timestamp};
@@ -64,10 +64,10 @@ pub(super) fn open(
     }
     let mut copies = Vec::new();
     for cluster in &evidence.clusters {
-        let mut order: Vec<_> = cluster.refs().collect();
-        order.sort_by_key(|&node| Reverse((node == cluster.best, cluster.nodes[node].log_end())));
-        let nodes = order.into_iter().map(|node| &cluster.nodes[node]);
-        copies.extend(nodes.filter(|node| !node.log.files().is_empty()).map(|node| NodeCopy::new(node)));
+        let mut nodes: Vec<_> =
+            cluster.nodes.iter().enumerate().filter(|(_, node)| !node.log.files().is_empty()).collect();
+        nodes.sort_by_key(|(index, node)| Reverse((*index == cluster.best, node.log_end())));
+        copies.extend(nodes.into_iter().map(|(_, node)| NodeCopy::new(node)));
     }
     copies.extend(evidence.unreadable.iter().filter_map(|error| {
         let path = error.place().file.as_deref()?.to_owned();
@@ -120,7 +120,13 @@ impl Health {
             is_incomplete: incomplete.is_some(),
             verdict: incomplete.unwrap_or_else(|| assessment.headline()),
             next_step: assessment.next_step().or_else(unseen),
-            problems: (0..assessment.diagnosis.causes.len()).map(|index| describe(&assessment, index)).collect(),
+            problems: assessment
+                .diagnosis
+                .causes
+                .iter()
+                .enumerate()
+                .map(|cause| describe(&assessment, cause))
+                .collect(),
             is_stopped: matches!(assessment.diagnosis.situation, Situation::Stopped { .. }),
         })
     }
@@ -131,9 +137,8 @@ impl Health {
     }
 }
 
-fn describe(assessment: &Assessment, index: usize) -> Problem {
-    let Assessment { cluster, diagnosis, plan } = assessment;
-    let cause = &diagnosis.causes[index];
+fn describe(assessment: &Assessment, (index, cause): (usize, &Cause)) -> Problem {
+    let Assessment { cluster, plan, .. } = assessment;
     let (problem, title) = (&cause.problem, cause.title(cluster));
     let mut details = Page::default();
     details.line(sentence(&title), Tone::of(problem.severity).unwrap_or(Tone::Heading));

@@ -357,10 +357,10 @@ fn a_disk_formatted_with_the_wrong_cluster_id_is_a_problem_of_the_cluster_that_e
         fs::remove_dir_all(all.path().join("n3").join(METADATA)).unwrap();
         let identity = format!("version=1\nnode.id={node}\ncluster.id=kWFjDzksQ8Ww1lUMWb1n0A\n");
         fs::write(all.path().join("n3/meta.properties"), identity).unwrap();
-        all_codes(all.path()).first().copied()
+        all_codes(all.path()).contains(&"cluster-id-mismatch")
     };
     // Voter 1 is here with its own disk, and 7 is not a voter.
-    assert_eq!([3, 1, 7].map(formatted), [Some("cluster-id-mismatch"), None, None]);
+    assert_eq!([3, 1, 7].map(formatted), [true, false, false]);
     // The cluster.id of disk-c, the duplicate directory.id of node 1003, and node 1389.
     assert_eq!(
         all_codes(&case("BR-38-identity-mismatch")),

@@ -120,7 +120,11 @@ fn the_diagnosis_agrees_with_kafka() {
         let refuses = |cause: &Cause| {
             cause.problem.effect == Some(StartupEffect::Refuses) && cause.problem.code != Code::NoIdentity
         };
-        let fault = if diagnosis.worst().is_none() && diagnosis.caveat().is_none() && !is_up {
+        let fault = if diagnosis.worst().is_none()
+            && diagnosis.caveat().is_none()
+            && !is_up
+            && !diagnosis.has(Code::CONFLUENT_SERVER)
+        {
             "healthy, but Kafka does not come up"
         } else if is_up && diagnosis.problems().any(refuses) {
             "refused, but Kafka comes up"

@@ -1,5 +1,7 @@
 //! `info`, `audit`, `verify` and `compare`. They make the same call, and differ only in what they select and show.
 
+#![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "the indexes and counts are our own")]
+
 mod args;
 mod json;
 mod junit;
@@ -66,8 +68,8 @@ impl<'a> Request<'a> {
         ignored.iter().for_each(|error| common.note(format!("ignored {error}")));
         let dirs = clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
         let is_given = |dir: &Path| self.shared.paths.iter().any(|path| dir.starts_with(path) || path.starts_with(dir));
-        for dir in dirs.flat_map(|node| &node.log_dirs).filter(|dir| !is_given(&dir.path)) {
-            common.note(format!("also read {}, another log directory of this node", dir.path.display()));
+        for dir in dirs.filter_map(|node| node.log_dirs.first()).filter(|dir| !is_given(&dir.path)) {
+            common.note(format!("the metadata of this node is in {}, which was read too", dir.path.display()));
         }
         let progress = Passes::new("checking", &common.stop);
         let clusters = clusters.into_iter().map(|cluster| assess(cluster, &self.options, &progress));

@@ -130,9 +130,9 @@ fn a_checkpoint_that_waits_for_its_deletion_is_remembered() {
 fn a_segment_is_not_to_take_the_name_of_another_one() {
     let own = Folder::new().segment(0, segment(0, 1));
     let foreign = own.segment(6, segment(0, 1)).open();
-    let problems = foreign.problems().kept().iter();
-    let told: Vec<_> = problems.flat_map(|f| &f.fixes).map(|step| step.action.as_str()).collect();
-    assert!(told.iter().any(|advice| advice.starts_with("move it out")), "{told:?}");
+    let problems = foreign.problems().kept();
+    let misnamed = problems.iter().find(|problem| problem.code == Code::NameMismatch);
+    assert_eq!(misnamed.map(|problem| &problem.rename), Some(&None), "{problems:?}");
 }
 
 #[test]

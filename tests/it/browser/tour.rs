@@ -203,7 +203,7 @@ fn another_path_is_opened_from_the_same_place() {
 fn a_diff_goes_one_way() {
     let mut session = Session::browse("sample-snapshots/static-configs");
     session.see("1 Overview");
-    session.press(&format!(":diff {SAMPLE}<Enter>")).see("(old) to this one (new)").see("+ broker 4");
+    session.press(&format!(":diff {SAMPLE}<Enter>")).see("(old) to this one (new)").see("4.4-IV2 -> 4.5-IV0");
     session.press("<C-c>");
     assert_eq!(session.end(), Ok(0));
 }

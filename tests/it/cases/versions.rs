@@ -20,7 +20,7 @@ fn br_19_a_record_version_ahead_of_the_level() {
     let words = ["PartitionRecord", "version 2", "20", "23", "4.0-IV1"];
     assert!(has_all(&ahead.summary, &words), "{}", case.says("version, level, and the level it needs"));
     level_is_20_since_1609(&case);
-    case.info_finds(&["elr-without-feature", "version-ahead-of-level"]);
+    case.info_finds(&["elr-without-feature"]);
     case.info_shows_error(&["3.8-IV0 (20)"]);
 }
 

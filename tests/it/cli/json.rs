@@ -18,6 +18,7 @@ enum Rule {
     Enum(Vec<Value>),
     Type(Vec<String>),
     AllOf(Vec<Schema>),
+    Tuple(Vec<Schema>),
     AnyOf(Vec<Schema>),
     Properties(BTreeMap<String, Schema>, Others),
     Required(Vec<String>),
@@ -77,6 +78,7 @@ impl Schema {
                     Rule::Properties(listed.map(|(name, rule)| (name.clone(), compile(rule))).collect(), others)
                 }
                 "required" => Rule::Required(names()),
+                "prefixItems" => Rule::Tuple(list.iter().map(compile).collect()),
                 "items" => Rule::Items(compile(rule)),
                 other => panic!("the schema uses {other}"),
             });
@@ -109,6 +111,11 @@ impl Schema {
                 Rule::Required(names) => {
                     for name in names {
                         below(name, holds(value.get(name).is_some(), "required"))?;
+                    }
+                }
+                Rule::Tuple(schemas) => {
+                    for (n, (schema, item)) in schemas.iter().zip(value.as_array().into_iter().flatten()).enumerate() {
+                        below(&n, schema.check(item))?;
                     }
                 }
                 Rule::Items(schema) => {

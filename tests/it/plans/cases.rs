@@ -3,6 +3,8 @@
 use crate::quorum::{assess_dir, follow};
 use crate::started::copy_folder;
 use crate::support::project;
+use kraftlens::ids::Timestamp;
+use kraftlens::log::writer::{CheckpointWriter, checkpoint_name};
 use kraftlens::plan::{Action, Assessment, FileEdit, Safety};
 use kraftlens::problem::{Code, Severity};
 use std::fs;
@@ -125,4 +127,42 @@ fn a_second_fault_does_not_hide_records_at_risk() {
         assert!(assessment.diagnosis.has(Code::RecordsAtRisk), "{:?}", alarms(&assessment));
         assert_eq!(follow(&assessment).started, [1, 2]);
     }
+}
+
+/// The nodes of a healthy cluster, to be damaged.
+fn healthy_cluster() -> tempfile::TempDir {
+    let temp = tempfile::tempdir().unwrap();
+    copy_folder(&input("NB-21/kept"), temp.path());
+    temp
+}
+
+#[test]
+fn a_wiped_broker_is_not_taken_for_a_partial_copy() {
+    let temp = healthy_cluster();
+    let broker = temp.path().join("broker-1");
+    let identity = fs::read(broker.join("meta.properties")).unwrap();
+    fs::remove_dir_all(&broker).unwrap();
+    fs::create_dir(&broker).unwrap();
+    fs::write(broker.join("meta.properties"), identity).unwrap();
+    assert!(!assess_dir(temp.path()).diagnosis.has(Code::MissingReplica), "this may be a copy of one file");
+    fs::write(broker.join(".lock"), "").unwrap();
+    assert!(assess_dir(temp.path()).diagnosis.has(Code::MissingReplica));
+
+    // A disk that is not mounted is an empty directory.
+    fs::remove_dir_all(&broker).unwrap();
+    fs::create_dir_all(broker.join("data")).unwrap();
+    fs::write(broker.join("server.properties"), "node.id=1\nprocess.roles=broker\nlog.dirs=data\n").unwrap();
+    let assessment = assess_dir(temp.path());
+    assert!(assessment.diagnosis.has(Code::AbsentDirectory), "{:?}", alarms(&assessment));
+}
+
+#[test]
+fn records_that_only_a_snapshot_has_are_at_risk() {
+    let temp = healthy_cluster();
+    let dir = temp.path().join("broker-1/__cluster_metadata-0");
+    let (end, time) = (assess_dir(temp.path()).cluster.best_node().log_end(), Timestamp(0));
+    let mut snapshot = CheckpointWriter::new(end.0, time, time, &[]);
+    snapshot.push(&crate::made::feature("metadata.version", 25).to_bytes().unwrap());
+    fs::write(dir.join(checkpoint_name(end.1.plus(40), end.0)), snapshot.finish()).unwrap();
+    assert!(assess_dir(temp.path()).diagnosis.has(Code::RecordsAtRisk));
 }
