@@ -329,7 +329,8 @@ fn what_keeps_a_broker_from_starting_is_told() {
 
     fs::remove_file(disks.path("d2/meta.properties")).unwrap();
     let answer = assess_paths(&["d1", "d2"].map(|dir| disks.path(dir)));
-    assert!(self::codes(&answer) == ["error no-identity"] && !self::starts(&answer), "{}", describe(&answer));
+    let unmounted = ["error no-identity", "warning absent-directory"];
+    assert!(self::codes(&answer) == unmounted && !self::starts(&answer), "{}", describe(&answer));
 }
 
 /// A file that is damaged takes the whole disk with it; a link is told and not followed.
