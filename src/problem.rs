@@ -212,10 +212,6 @@ impl Fix {
     pub const LED: &'static str = "the others have a leader";
     /// A node that starts now takes part in the election.
     pub const LEADERLESS: &'static str = "no leader yet";
-    /// The step needs a leader, and there is none now.
-    pub const ELECTED: &'static str = "once there is a leader";
-    /// There is no other copy to recover from.
-    pub const ALONE: &'static str = "this is the only copy";
 }
 
 /// The objects that a problem affects. All are counted, but only the first few are listed.

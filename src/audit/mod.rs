@@ -170,11 +170,6 @@ pub fn means_no_leader(code: Code) -> bool {
     rules::OF_NO_LEADER.iter().any(|rule| rule.code() == code)
 }
 
-/// Whether a problem is only a setting that should be changed.
-pub fn is_setting(problem: &Problem) -> bool {
-    problem.severity < Severity::Error && rules::OF_SETTINGS.iter().any(|rule| rule.code() == problem.code)
-}
-
 /// Reads a log and detects a final shutdown, without running any rules.
 pub fn read(log: &Arc<Log>) -> Audit {
     let none = Parameters { only: [String::new()].into(), ..Parameters::default() };

@@ -72,11 +72,6 @@ impl Broker {
         }
     }
 
-    /// The record that set the cordoned directories.
-    pub fn cordoned_by(&self) -> RecordRef {
-        self.cordoned
-    }
-
     fn set_fenced(&mut self, at: RecordRef, fenced: bool) {
         if self.fenced != fenced {
             (self.fenced, self.fenced_by) = (fenced, at);

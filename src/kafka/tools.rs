@@ -145,11 +145,11 @@ impl AdminCommand {
 
     /// The tool and its arguments, with `connection` where the tool expects `--bootstrap-server HOST:PORT`.
     pub fn argv(&self, connection: &[&str]) -> Vec<String> {
-        let tool = |name| Argv::default().words(&[name]).words(connection);
-        let cluster = |action| Argv::default().words(&["kafka-cluster.sh", action]).words(connection);
-        let storage = |action| Argv::default().words(&["kafka-storage.sh", action]);
+        let tool = |name| Argv::default().args(&[name]).args(connection);
+        let cluster = |action| Argv::default().args(&["kafka-cluster.sh", action]).args(connection);
+        let storage = |action| Argv::default().args(&["kafka-storage.sh", action]);
         let features = |update| {
-            tool("kafka-features.sh").words(match update {
+            tool("kafka-features.sh").args(match update {
                 FeatureUpdate::Upgrade => &["upgrade"],
                 FeatureUpdate::SafeDowngrade => &["downgrade"],
                 FeatureUpdate::UnsafeDowngrade => &["downgrade", "--unsafe"],
@@ -157,19 +157,19 @@ impl AdminCommand {
         };
         let quorum = || tool("kafka-metadata-quorum.sh");
         let election = |kind| tool("kafka-leader-election.sh").option("--election-type", kind);
-        let topics = |action| tool("kafka-topics.sh").words(&[action]);
+        let topics = |action| tool("kafka-topics.sh").args(&[action]);
         // Kafka: TopicCommand takes the name of an existing topic as a regular expression.
         let pattern = |topic: &str| topic.replace('.', "[.]");
         let argv = match self {
             Self::UnregisterBroker(id) => cluster("unregister").option("--id", id),
             Self::UnregisterController(id) => cluster("unregister-controller").option("--id", id),
             Self::DecommissionController(id) => cluster("decommission-controller").option("--controller-id", id),
-            Self::AddController => quorum().option("--command-config", "server.properties").words(&["add-controller"]),
+            Self::AddController => quorum().option("--command-config", "server.properties").args(&["add-controller"]),
             Self::RemoveController(id, directory) => quorum()
-                .words(&["remove-controller"])
+                .args(&["remove-controller"])
                 .option("--controller-id", id)
                 .option("--controller-directory-id", directory),
-            Self::DescribeQuorum => quorum().words(&["describe", "--replication"]),
+            Self::DescribeQuorum => quorum().args(&["describe", "--replication"]),
             Self::UpgradeMetadata(release) => features(FeatureUpdate::Upgrade).option("--metadata", release),
             Self::UpdateFeatures(update, levels) => {
                 let argv = features(*update);
@@ -184,7 +184,7 @@ impl AdminCommand {
             }
             Self::ElectPreferred(file) => election("preferred").option("--path-to-json-file", file),
             Self::Reassign(file) => tool("kafka-reassign-partitions.sh")
-                .words(&["--execute", "--additional"])
+                .args(&["--execute", "--additional"])
                 .option("--reassignment-json-file", file),
             Self::CreateTopic(topic, layout) => {
                 let argv = topics("--create").option("--topic", topic);
@@ -200,12 +200,12 @@ impl AdminCommand {
                 .option("--partitions", partitions)
                 .optional("--replica-assignment", assignment.as_ref()),
             Self::DeleteTopic(topic) => topics("--delete").option("--topic", pattern(topic)),
-            Self::AddAcl(acl) => tool("kafka-acls.sh").words(&["--add"]).acl(acl),
-            Self::RemoveAcl(acl) => tool("kafka-acls.sh").words(&["--remove"]).acl(acl),
+            Self::AddAcl(acl) => tool("kafka-acls.sh").args(&["--add"]).acl(acl),
+            Self::RemoveAcl(acl) => tool("kafka-acls.sh").args(&["--remove"]).acl(acl),
             Self::FormatStorage(cluster_id) => storage("format")
                 .option("--config", "server.properties")
                 .option("--cluster-id", cluster_id)
-                .words(&["--ignore-formatted"]),
+                .args(&["--ignore-formatted"]),
             Self::RandomUuid => storage("random-uuid"),
         };
         argv.0
@@ -216,15 +216,15 @@ impl AdminCommand {
 struct Argv(Vec<String>);
 
 impl Argv {
-    fn words(mut self, words: &[&str]) -> Self {
-        self.0.extend(words.iter().map(|word| (*word).to_owned()));
+    fn args(mut self, args: &[&str]) -> Self {
+        self.0.extend(args.iter().map(|word| (*word).to_owned()));
         self
     }
 
     /// A value that starts with `-`, as one id in 64 does, is joined with `=` so that it is not parsed as an option.
     fn option(self, name: &str, value: impl ToString) -> Self {
         let value = value.to_string();
-        if value.starts_with('-') { self.words(&[&format!("{name}={value}")]) } else { self.words(&[name, &value]) }
+        if value.starts_with('-') { self.args(&[&format!("{name}={value}")]) } else { self.args(&[name, &value]) }
     }
 
     fn optional(self, name: &str, value: Option<impl ToString>) -> Self {
@@ -232,9 +232,9 @@ impl Argv {
     }
 
     fn config_change(self, change: &ConfigChange) -> Self {
-        let argv = change.entity.iter().fold(self.words(&["--alter"]), |argv, (entity_type, name)| match name {
+        let argv = change.entity.iter().fold(self.args(&["--alter"]), |argv, (entity_type, name)| match name {
             Some(name) => argv.option("--entity-type", entity_type).option("--entity-name", name),
-            None => argv.option("--entity-type", entity_type).words(&["--entity-default"]),
+            None => argv.option("--entity-type", entity_type).args(&["--entity-default"]),
         });
         let pair = |(key, value): &(String, String)| {
             if value.contains(',') { format!("{key}=[{value}]") } else { format!("{key}={value}") }
@@ -249,12 +249,12 @@ impl Argv {
         let permission = if acl.allows { "allow" } else { "deny" };
         let argv = match &acl.resource {
             (option, Some(name)) => self.option(option, name),
-            (option, None) => self.words(&[option]),
+            (option, None) => self.args(&[option]),
         };
         argv.option("--resource-pattern-type", if acl.is_prefixed { "prefixed" } else { "literal" })
             .option(&format!("--{permission}-principal"), &acl.principal)
             .option(&format!("--{permission}-host"), &acl.host)
             .option("--operation", acl.operation)
-            .words(&["--force"])
+            .args(&["--force"])
     }
 }

@@ -189,9 +189,9 @@ pub(super) fn registration(
         let was_voter =
             image.quorum().voter_history().iter().flat_map(|set| &set.voters).any(|voter| voter.id.0 == node);
         if !was_voter && known_by_registration(image) && image.log().missing().is_none() {
-            let words = format!("node.id {node} belongs to no registered broker or controller, and to no voter");
+            let summary = format!("node.id {node} belongs to no registered broker or controller, and to no voter");
             problems.push(
-                Problem::new(Code::UnregisteredNode, at(first), words)
+                Problem::new(Code::UnregisteredNode, at(first), summary)
                     .values(known_nodes(image), format!("node.id {node}"))
                     .kafka(
                         "refuses to start if server.properties has a different node.id; otherwise registers it as a \

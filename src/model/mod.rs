@@ -16,7 +16,7 @@ mod value;
 pub use about::{About, Guarded, ObjectKey, TopicNames};
 pub use change::{FieldChange, ObjectChange, changes, compare};
 pub use derived::Derived;
-pub use fields::files::{SideFile, file_kind, lost_fields, origin_fields, place_fields, problem_fields};
+pub use fields::files::{SideFile, file_kind, origin_fields, place_fields, problem_fields};
 pub use fields::{Field, Type};
 pub use kinds::{Id, Kind, NoField, entity_name, find, find_in, ids, ids_in, mechanism_name, static_configs};
 pub use line::{Form, Line};

@@ -152,11 +152,6 @@ impl Problems {
         self.counts.iter().map(|(&(code, severity), &count)| (code, severity, count))
     }
 
-    /// Like `counts`, for JSON output.
-    pub fn all_counts(&self) -> Vec<Count> {
-        self.counts().map(|(code, severity, count)| Count { code, severity, count }).collect()
-    }
-
     /// How many there are of a severity.
     pub fn count(&self, severity: Severity) -> u64 {
         self.counts().filter(|c| c.1 == severity).map(|c| c.2).fold(0, u64::saturating_add)

@@ -291,11 +291,6 @@ pub enum Default {
     Zero,
 }
 
-impl Default {
-    /// The value of an absent uuid field.
-    pub const UUID: Uuid = Uuid::ZERO;
-}
-
 /// A possibly empty range of record versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Versions {

@@ -251,30 +251,6 @@ pub(super) const OF_LOG_DIRS: &[(&Rule, bool)] = &[
 /// The rule about a node's own configuration.
 pub(super) const OF_CONFIG: &Rule = &server_properties::RULE;
 
-/// Rules about settings. Their problems date from the setting, so they do not show when an incident began.
-pub(super) const OF_SETTINGS: &[&Rule] = &[
-    &old_metadata_version::RULE,
-    &static_config_drift::RULE,
-    &client_push_policy::RULE,
-    &client_push_size::RULE,
-    &ignored_broker_config::RULE,
-    &orphan_topic_config::RULE,
-    &wide_acl::RULE,
-    &denied_to_everyone::RULE,
-    &misnamed_cluster_acl::RULE,
-    &unmatched_acl_host::RULE,
-    &ip_quota_by_name::RULE,
-    &weak_scram::RULE,
-    &unusable_scram::RULE,
-    &uncreated_user::RULE,
-    &refused_thread_count::RULE,
-    &unknown_scram_mechanism::RULE,
-    &stillborn_token::RULE,
-    &topic_name_collision::RULE,
-    &reserved_topic::RULE,
-    &unreplicated_offsets::RULE,
-];
-
 /// Rules that rely on the absence of a registration, topic, voter or feature.
 pub(super) const OF_ABSENCE: &[&Rule] = &[
     // An empty ISR is valid with ELR, which the missing records may have enabled.

@@ -38,11 +38,12 @@ impl Command {
         // A name may look like a placeholder, but it follows the connection and precedes the file.
         let connection = argv.iter().position(|word| word == CONNECTION);
         let file = self.file.as_ref().and_then(|_| argv.iter().rposition(|word| word == FILE));
-        let words = argv.iter().enumerate();
-        let words = words.map(
-            |(index, word)| if [connection, file].contains(&Some(index)) { word.into() } else { shell_word(word) },
-        );
-        words.collect::<Vec<_>>().join(" ")
+        let is_placeholder = |index| [connection, file].contains(&Some(index));
+        let quoted = argv
+            .iter()
+            .enumerate()
+            .map(|(index, word)| if is_placeholder(index) { word.into() } else { shell_word(word) });
+        quoted.collect::<Vec<_>>().join(" ")
     }
 }
 

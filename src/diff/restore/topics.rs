@@ -76,22 +76,22 @@ impl Topics {
         let mut step = |part, step| restore.step(part, step);
         let (mut moved, mut lead) = (Vec::new(), Vec::new());
         for path in self.contested {
-            let words = "two topics share this name, and Kafka's tools can address only one";
-            step(Part::Lost, Step::Note(path, words.to_owned()));
+            let message = "two topics share this name, and Kafka's tools can address only one";
+            step(Part::Lost, Step::Note(path, message.to_owned()));
         }
         for (name, change) in self.by_name {
             let (old, now) = (before.topics().by_name(&name), after.topics().by_name(&name));
             let Some(topic) = now.or(old) else { continue };
             let path = Id::Topic(topic.id()).path(Some(&name));
-            let note = |words: String| Step::Note(path.clone(), words);
+            let note = |message: String| Step::Note(path.clone(), message);
             if !is_legal(&name) {
                 step(Part::Lost, note("Kafka's tools reject this topic name".to_owned()));
                 continue;
             }
             let Some(old) = old else {
                 if change.own && INTERNAL.contains(&&*name) {
-                    let words = "the brokers have created this internal topic since: it stays with its configs, as clients need it";
-                    step(Part::Lost, note(words.to_owned()));
+                    let message = "the brokers have created this internal topic since: it stays with its configs, as clients need it";
+                    step(Part::Lost, note(message.to_owned()));
                 } else if change.own {
                     step(Part::NewTopics, Step::destroy(AdminCommand::DeleteTopic(name.clone())));
                 }
@@ -102,9 +102,9 @@ impl Topics {
                 step(Part::Lost, note(format!("its id {} and its data", old.id())));
             }
             if now.is_none() || change.missing {
-                let words = "its partitions are not numbered 0, 1, 2 and so on, or one has no replica";
+                let message = "its partitions are not numbered 0, 1, 2 and so on, or one has no replica";
                 let made = create(before, old, now.is_none(), &mut assigned);
-                step(Part::OldTopics, made.unwrap_or_else(|| note(words.to_owned())));
+                step(Part::OldTopics, made.unwrap_or_else(|| note(message.to_owned())));
             }
             if !change.surplus.is_empty() {
                 let more = counted(change.surplus.len(), "partition", "partitions");
@@ -141,9 +141,9 @@ impl Topics {
             step(Part::Leaders, Step::run_with_file(AdminCommand::ElectPreferred(FILE.to_owned()), file));
         }
         if self.has_partitions {
-            let words = "the ISR, ELR, recovery state and log directories of partitions, and the leaders of those that are \
+            let message = "the ISR, ELR, recovery state and log directories of partitions, and the leaders of those that are \
                          created, moved or were offline: the controller and the brokers decide these";
-            step(Part::Lost, Step::Note("/image/topics".to_owned(), words.to_owned()));
+            step(Part::Lost, Step::Note("/image/topics".to_owned(), message.to_owned()));
         }
     }
 }

@@ -6,7 +6,7 @@ use crate::image::{Image, TransactionEnd};
 use crate::kafka::secrets;
 use crate::log::{FileKind, LogFile, Origin, SideFiles};
 use crate::model::{Fields, Id, Named, Object, Part, Sink, Value};
-use crate::problem::{Code, Consequence, Evidence, Fix, Lost, Offered, Problem, Witness};
+use crate::problem::{Code, Consequence, Evidence, Fix, Offered, Problem, Witness};
 use crate::record::Frame;
 use crate::source::RecordRef;
 use crate::text::{Hex, named};
@@ -273,16 +273,6 @@ impl Serialize for Problem {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         problem_fields(self).serialize(to)
     }
-}
-
-/// Describes a loss with the same field names that problems use.
-pub fn lost_fields(lost: &Lost) -> Fields {
-    let (first, last) = lost.offsets.unzip();
-    Fields::new()
-        .with("lostRecords", lost.records)
-        .with("lostFrom", first)
-        .with("lostTo", last)
-        .with("lostBytes", lost.bytes.map(Value::Size).as_ref())
 }
 
 /// The location of a record, and the leader that wrote it.

@@ -71,13 +71,9 @@ fn describe(answers: &[preflight::Answer]) -> (Status, String) {
     let Some((stock, others)) = answers.split_first() else {
         return (Status::Plain, String::new());
     };
-    let words = match stock.accepted {
-        true if stock.verdicts.iter().any(|verdict| !verdict.conditions.is_empty()) => "possible, on a condition",
-        true => "possible",
-        false => "",
-    };
     if stock.accepted {
-        return (Status::Good, words.to_owned());
+        let is_conditional = stock.verdicts.iter().any(|verdict| !verdict.conditions.is_empty());
+        return (Status::Good, if is_conditional { "possible, on a condition" } else { "possible" }.to_owned());
     }
     let nodes: Vec<Who> = stock.blockers.iter().map(|blocker| blocker.node).collect();
     let words =

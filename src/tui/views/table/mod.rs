@@ -214,11 +214,11 @@ fn column_title(field: &Field) -> String {
     };
     let spaced =
         title.chars().flat_map(|c| [(c.is_ascii_uppercase() && title != "RF").then_some(' '), Some(c)]).flatten();
-    let words = spaced.collect::<String>();
+    let text = spaced.collect::<String>();
     let word = |word: &str| {
         if ["isr", "elr", "rf"].contains(&&*word.to_lowercase()) { word.to_uppercase() } else { word.to_lowercase() }
     };
-    words.split(' ').map(word).collect::<Vec<_>>().join(" ")
+    text.split(' ').map(word).collect::<Vec<_>>().join(" ")
 }
 
 impl View for TableView {
