@@ -117,7 +117,7 @@ pub(super) fn rank(problems: &Problems, election: &Election<'_>, node: NodeRef) 
         allow_for_refetch(problem, election, node);
         let is_truncated = problem.effect == Some(StartupEffect::Truncates) && problem.severity == Severity::Error;
         if let Some((from, _)) = problem.lost.as_ref().and_then(|lost| lost.offsets).filter(|_| is_truncated) {
-            problem.details.extend(objects_at_risk(&election.cluster.nodes[node], from));
+            problem.details.extend(objects_at_risk(&election.cluster.nodes[node], from, None));
         }
     }
     first.sort_by_key(|problem| problem.code != Code::BadArchive);
@@ -125,8 +125,8 @@ pub(super) fn rank(problems: &Problems, election: &Election<'_>, node: NodeRef) 
 }
 
 /// A detail row with what administrators set in a node's records from an offset on.
-pub(super) fn objects_at_risk(node: &Node, from: Offset) -> Option<(String, String)> {
-    let objects: Vec<String> = lost_objects(node, from).into_iter().rev().collect();
+pub(super) fn objects_at_risk(node: &Node, from: Offset, other: Option<&State>) -> Option<(String, String)> {
+    let objects: Vec<String> = lost_objects(node, from, other).into_iter().rev().collect();
     (!objects.is_empty()).then(|| ("at risk".to_owned(), listed(&objects)))
 }
 

@@ -139,8 +139,11 @@ fn check_without_log(node: &Node) -> Option<Problem> {
     if node.uses_zookeeper() {
         let summary = "this is the log directory of a broker in ZooKeeper mode: its topics are in ZooKeeper";
         let problem = Problem::new(Code::ZookeeperDirectory, place, summary);
-        let is_switched = node.config.as_ref().is_some_and(|file| file.get("process.roles").is_some());
-        return Some(if is_switched { problem.severity(Severity::Error).kafka(strays).fix(back) } else { problem });
+        return Some(if node.has_kraft_config() {
+            problem.severity(Severity::Error).kafka(strays).fix(back)
+        } else {
+            problem
+        });
     }
     node.log_dirs.iter().flat_map(|dir| &dir.folders).find(|found| found.suffix.is_none())?;
     let find = "look for __cluster_metadata-0 in metadata.log.dir and the other log.dirs, and give that directory too";

@@ -84,7 +84,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
         if index == cluster.best {
             audit.read = in_files.clone();
             audit.read.extend(in_dirs.clone());
-        } else if node.config.is_some() {
+        } else if node.config.is_some() && cluster.current().contains(&index) {
             in_dirs.extend(audit::check_config(node.state(), &parameters_for(node, options)).into_iter().collect());
         }
         causes.extend(node_causes(&election, index, &in_files, &in_dirs));

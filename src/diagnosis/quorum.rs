@@ -119,8 +119,10 @@ fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         };
         let mut cause = cause(cluster, code, &other, summary);
         cause.problem.details.extend(fork.reasons.iter().map(|reason| ("because".to_owned(), reason.clone())));
-        for nodes in [&kept, &other].into_iter().filter(|_| fork.kind != ForkKind::UncommittedTail) {
-            let objects = objects_at_risk(&cluster.nodes[nodes[0]], fork.offset);
+        for (nodes, rest) in
+            [(&kept, &other), (&other, &kept)].into_iter().filter(|_| fork.kind != ForkKind::UncommittedTail)
+        {
+            let objects = objects_at_risk(&cluster.nodes[nodes[0]], fork.offset, Some(cluster.nodes[rest[0]].state()));
             cause.problem.details.extend(objects.map(|(_, text)| (format!("only on {}", cluster.names(nodes)), text)));
         }
         Some(match fork.kind {
@@ -265,7 +267,7 @@ fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     let nodes: Vec<NodeRef> = lacking.into_iter().map(|(_, node)| node).collect();
     let kafka = format!("lets {} elect a leader without these records, which are then lost", cluster.names(&nodes));
     vec![cause(cluster, Code::RecordsAtRisk, &nodes, summary).with(|mut problem| {
-        problem.details.extend(objects_at_risk(&cluster.nodes[source], from));
+        problem.details.extend(objects_at_risk(&cluster.nodes[source], from, None));
         let records = u64::try_from(last.0.saturating_sub(from.0).saturating_add(1)).ok();
         problem.kafka(kafka).lost(Lost { records, offsets: Some((from, last)), bytes: None })
     })]

@@ -120,6 +120,11 @@ impl Node {
         self.identity().is_some_and(|file| file.version == 0) && self.log.folder().is_none()
     }
 
+    /// Whether its `server.properties` is here, and starts it in KRaft mode.
+    pub fn has_kraft_config(&self) -> bool {
+        self.config.as_ref().is_some_and(|file| file.get("process.roles").is_some())
+    }
+
     /// Whether it has any record of a cluster, as opposed to what formatting wrote.
     pub fn has_records(&self) -> bool {
         self.log.end().map_or(self.log.checkpoint().is_some(), |end| end > Offset(0))

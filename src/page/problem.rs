@@ -43,7 +43,7 @@ impl Page {
     fn cause_rows(&mut self, assessment: &Assessment, index: usize, mut rows: Vec<Row>) {
         let cause = &assessment.diagnosis.causes[index];
         self.headed(cause.problem.severity, &cause.title(&assessment.cluster), cause.problem.code.as_str());
-        if assessment.plan.has_only_fixes() {
+        if assessment.plan.has_only_fixes() || !cause.needs_action() {
             rows.extend(super::plan::fix_rows(assessment, index));
         }
         self.indented(HEAD, rows);

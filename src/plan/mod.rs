@@ -167,12 +167,15 @@ impl Assessment {
         self.diagnosis.headline(&self.cluster)
     }
 
-    /// The steps that follow the advice of one cause, given by its index.
+    /// The steps that follow the advice of one cause, given by its index. The advice of a note is no step, but
+    /// is included.
     pub fn fixes(&self, index: usize) -> impl Iterator<Item = (&Fix, Option<&Condition>)> {
-        self.plan.steps.iter().filter_map(move |step| match &step.action {
+        let steps = self.plan.steps.iter().filter_map(move |step| match &step.action {
             Action::Fix { cause, fix } if *cause == index => Some((fix, step.only_if.as_ref())),
             _ => None,
-        })
+        });
+        let note = self.diagnosis.causes.get(index).filter(|cause| !cause.needs_action());
+        steps.chain(note.into_iter().flat_map(|cause| &cause.problem.fixes).map(|fix| (fix, None)))
     }
 
     /// What to do first, in a sentence. `None` if there is nothing to do.

@@ -83,7 +83,7 @@ impl Loss {
             let has_changes = changes(&node.log, from).any(|record| record.offset() < own_end);
             if from < own_end && (has_changes || !unread.is_empty() || node.snapshot_end() > Some(from)) {
                 self.offsets.push((from, own_end.plus(-1)));
-                objects.extend(lost_objects(node, from));
+                objects.extend(lost_objects(node, from, Some(kept)));
                 let topics = node.state().image().topics().iter();
                 let gone = topics.filter(|topic| {
                     let origin = node.log.origin(topic.record());
@@ -113,8 +113,10 @@ impl Loss {
             let node = &cluster.nodes[index];
             (index, survey(&node.log_dirs, Some(kept), node.id().map(|id| id.0), node.cluster_id()))
         };
-        let is_in_kraft =
-            |index: &&NodeRef| !cluster.nodes[**index].uses_zookeeper() || !cluster.best_node().has_records();
+        let is_in_kraft = |index: &&NodeRef| {
+            let node = &cluster.nodes[**index];
+            !node.uses_zookeeper() || node.has_kraft_config() && !cluster.best_node().has_records()
+        };
         let surveys: Vec<_> = current.iter().filter(is_in_kraft).map(survey).collect();
         let empty_leaders = surveys.iter().filter(|(node, _)| emptied.contains(node));
         let last_copies: BTreeSet<_> = empty_leaders.flat_map(|(_, disks)| &disks.last_copies).collect();
@@ -162,14 +164,19 @@ fn unread_ranges(node: &Node, has_damaged_header: bool) -> impl Iterator<Item = 
     problems.filter_map(|problem| problem.lost.as_ref()?.offsets)
 }
 
-/// What administrators set in a node's records from offset `from` on, as `topic:orders`, sorted.
-pub fn lost_objects(node: &Node, from: Offset) -> BTreeSet<String> {
+/// What administrators set in a node's records from offset `from` on, as `topic:orders`, sorted. Topics that `other`
+/// has too are left out.
+pub fn lost_objects(node: &Node, from: Offset, other: Option<&State>) -> BTreeSet<String> {
     let log: &Log = &node.log;
     let names = TopicNames::of(node.state().image());
     let mut objects = BTreeSet::new();
     for record in changes(log, from) {
         let decoded = DecodedRecord::of(log, &record);
         let Some(about) = decoded.record().map(|record| names.of_record(record)) else { continue };
+        let has = |state: &State| matches!(about.id, Some(Id::Topic(id)) if state.image().topics().by_id(id).is_some());
+        if has(node.state()) && other.is_some_and(has) {
+            continue;
+        }
         if matches!(about.id, Some(Id::Topic(_) | Id::Config(..) | Id::Acl(_) | Id::Scram(..) | Id::Quota(..))) {
             objects.insert(about.query());
         }

@@ -37,7 +37,8 @@ Examples:
   kraftlens diff A B --only settings --fail-on high      # a gate in CI
   kraftlens diff prod standby --only topics,acls --ignore 'topic:__*'
   kraftlens diff A B -o commands > back.sh               # from B back to A
-  git config diff.kraft.textconv 'kraftlens tree -o lines --only settings'")]
+  git config diff.kraft.textconv 'kraftlens tree -o lines --only settings'
+  echo '*.checkpoint diff=kraft' >> .gitattributes       # to go with it")]
 pub(crate) struct DiffArgs {
     /// One or two directories, files or archives
     #[arg(required = true, num_args = 1..=2, value_name = "PATH")]

@@ -3,9 +3,12 @@
 use crate::quorum::{assess_dir, follow};
 use crate::started::copy_folder;
 use crate::support::project;
+use kraftlens::diagnosis::DiagnoseOptions;
+use kraftlens::evidence::collect;
 use kraftlens::ids::Timestamp;
 use kraftlens::log::writer::{CheckpointWriter, checkpoint_name};
-use kraftlens::plan::{Action, Assessment, FileEdit, Safety};
+use kraftlens::log::{Options, ServerProperties};
+use kraftlens::plan::{Action, Assessment, FileEdit, Safety, assess};
 use kraftlens::problem::{Code, Severity};
 use std::fs;
 use std::path::PathBuf;
@@ -165,4 +168,18 @@ fn records_that_only_a_snapshot_has_are_at_risk() {
     snapshot.push(&crate::made::feature("metadata.version", 25).to_bytes().unwrap());
     fs::write(dir.join(checkpoint_name(end.1.plus(40), end.0)), snapshot.finish()).unwrap();
     assert!(assess_dir(temp.path()).diagnosis.has(Code::RecordsAtRisk));
+}
+
+#[test]
+fn the_configuration_is_not_held_against_a_log_that_the_plan_moves_away() {
+    let config = ServerProperties::read(&input("NB-11/node-1.properties")).unwrap();
+    let mut clusters = collect(&[input("NB-11/node-1")], &[config], &Options::default()).clusters;
+    let assessment = assess(clusters.remove(0), &DiagnoseOptions::default(), &()).unwrap();
+    assert_eq!(alarms(&assessment), [(Code::TwoMetadataLogs, Severity::Error)]);
+}
+
+#[test]
+fn only_what_one_side_lacks_is_lost() {
+    assert_eq!(assess_dir(&input("RF-20/first-epoch-differs")).plan.loss.objects, ["topic:drafts"]);
+    assert!(assess_dir(&input("KF-15/disk-of-broker-2")).plan.loss.is_empty());
 }
