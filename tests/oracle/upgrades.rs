@@ -277,7 +277,8 @@ fn kafka_decides_the_same_and_names_the_same_nodes() {
         // Below 3.7-IV0 no controller registers; here some did all the same, and no controller would load that.
         let errors = state.problems().kept().iter();
         let mut errors = errors.filter(|f| f.severity == Severity::Error);
-        let other = errors.find(|f| f.code != Code::UnwritableState);
+        // Others lack metadata.version on purpose, to see what Kafka answers then.
+        let other = errors.find(|f| !matches!(f.code, Code::UnwritableState | Code::NoMetadataVersion));
         assert!(other.is_none(), "seed {seed}: {other:?}");
         let mut cluster = Cluster::of(state.image(), &made.given);
         if matches!(cluster.local.source, RangeSource::Brokers | RangeSource::Controllers) {
