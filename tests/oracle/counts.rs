@@ -4,7 +4,7 @@ use crate::harness;
 use crate::history::History;
 use crate::support::trees;
 use kraftlens::analysis::PartitionCounts;
-use kraftlens::audit::{Audit, Parameters, audit};
+use kraftlens::image::State;
 
 use kraftlens::log::{Log, Options};
 use std::ffi::OsString;
@@ -45,9 +45,7 @@ fn partitions_are_counted_as_kafka_counts_them() {
 /// Those of the state as the log leaves it; the diagnosis looks at the one before a shutdown.
 fn counts(path: &Path) -> [u64; 7] {
     let log = Arc::new(Log::open(path, &Options::default()).unwrap());
-    let audit = audit(&log, &Parameters::default());
-    agrees_with_counts(&audit, path);
-    let counts = PartitionCounts::of(audit.state.image());
+    let counts = PartitionCounts::of(State::read(log).image());
     [
         counts.partitions,
         counts.offline,
@@ -57,21 +55,4 @@ fn counts(path: &Path) -> [u64; 7] {
         counts.at_min_isr,
         counts.offline + counts.leader_not_live,
     ]
-}
-
-/// The audit reports every offline partition, under one cause or several, and invents none of any kind.
-fn agrees_with_counts(audit: &Audit, path: &Path) {
-    let found = |rule: &str| {
-        let problem = audit.ruled.iter().find(|problem| problem.code.as_str() == rule);
-        problem.and_then(|problem| problem.evidence.as_ref()).map_or(0, |evidence| evidence.count)
-    };
-    let counts = PartitionCounts::of(audit.judged().image());
-    let causes = audit.ruled.iter().flat_map(|problem| &problem.consequences);
-    let caused: u64 =
-        causes.filter(|follows| follows.kind.label() == "offline").map(|follows| follows.partitions).sum();
-    let own = found("offline-partition");
-    assert!((own..=own + caused).contains(&counts.offline), "{}: {own} + {caused}, {counts:?}", path.display());
-    assert!(found("under-replicated-partition") <= counts.under_replicated, "{}", path.display());
-    assert!(found("under-min-isr") <= counts.under_min_isr, "{}", path.display());
-    assert_eq!(found("unavailable-partition"), counts.leader_not_live, "{}", path.display());
 }

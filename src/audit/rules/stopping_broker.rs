@@ -2,7 +2,7 @@ use super::stuck_shutdown::LONG;
 use crate::audit::{Check, Context, Placement, Rule, Summary, Violations};
 use crate::image::Broker;
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{ConsequenceKind, RuleCode, Severity};
 use crate::text::Thousands;
 
 pub(super) const RULE: Rule = Rule {
@@ -41,6 +41,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         }
     }
     if !context.has_fenced_broker() {
+        hits.follows(ConsequenceKind::Offline, context.down.offline, None);
         hits.short_of_replicas(context.down);
     }
 }

@@ -1,7 +1,7 @@
 use super::stopping_broker::{lasts, leads};
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
-use crate::problem::{RuleCode, Severity};
+use crate::problem::{ConsequenceKind, RuleCode, Severity};
 use crate::text::{Span, Thousands};
 
 pub(super) const RULE: Rule = Rule {
@@ -44,6 +44,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         hits.add(&Id::Broker(broker.id), broker.shutdown_by, what);
     }
     if !context.has_fenced_broker() {
+        hits.follows(ConsequenceKind::Offline, context.down.offline, None);
         hits.short_of_replicas(context.down);
     }
 }

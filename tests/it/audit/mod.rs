@@ -5,6 +5,7 @@ mod brokers;
 mod cases;
 mod commands;
 mod configs;
+mod counts;
 mod effective;
 mod marks;
 mod outages;

@@ -1,0 +1,38 @@
+//! The audit's counts of partitions against those of the state, on random histories.
+
+use crate::history::History;
+use kraftlens::analysis::PartitionCounts;
+use kraftlens::audit::{Audit, Parameters, audit};
+use kraftlens::log::{Log, Options};
+use std::path::Path;
+use std::sync::Arc;
+
+const HISTORIES: u64 = 270;
+
+#[test]
+fn every_offline_partition_is_reported() {
+    for seed in 20_000..20_000 + HISTORIES {
+        let temp = tempfile::tempdir().unwrap();
+        let path = temp.path().join(seed.to_string());
+        History::new(seed).write(&path);
+        let log = Arc::new(Log::open(&path, &Options::default()).unwrap());
+        agrees_with_counts(&audit(&log, &Parameters::default()), &path);
+    }
+}
+
+/// The audit reports every offline partition, under one cause or several, and invents none of any kind.
+fn agrees_with_counts(audit: &Audit, path: &Path) {
+    let found = |rule: &str| {
+        let problem = audit.ruled.iter().find(|problem| problem.code.as_str() == rule);
+        problem.and_then(|problem| problem.evidence.as_ref()).map_or(0, |evidence| evidence.count)
+    };
+    let counts = PartitionCounts::of(audit.judged().image());
+    let causes = audit.ruled.iter().flat_map(|problem| &problem.consequences);
+    let caused: u64 =
+        causes.filter(|follows| follows.kind.label() == "offline").map(|follows| follows.partitions).sum();
+    let own = found("offline-partition");
+    assert!((own..=own + caused).contains(&counts.offline), "{}: {own} + {caused}, {counts:?}", path.display());
+    assert!(found("under-replicated-partition") <= counts.under_replicated, "{}", path.display());
+    assert!(found("under-min-isr") <= counts.under_min_isr, "{}", path.display());
+    assert_eq!(found("unavailable-partition"), counts.leader_not_live, "{}", path.display());
+}
