@@ -101,27 +101,25 @@ fn files_ending(folder: &Path, suffix: &str) -> Vec<PathBuf> {
     files
 }
 
-/// What the command prints when it ends with this status.
-fn kraftlens(arguments: &[&OsStr], status: i32) -> String {
+/// What the command prints. Damage in a file that it passes over does not change its status.
+fn kraftlens(arguments: &[&OsStr]) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_kraftlens")).args(arguments).output().unwrap();
     let told = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(status), "{arguments:?}: {told}");
+    assert_eq!(output.status.code(), Some(0), "{arguments:?}: {told}");
     String::from_utf8(output.stdout).unwrap()
 }
 
 /// The tree of a directory in Kafka's form, a JSON line a node.
 fn tree(path: &Path) -> String {
     let options = ["--format", "kafka-jsonl", "--reveal"].map(OsStr::new);
-    // An incomplete snapshot is passed over, and said to be damage.
-    let status = i32::from(!files_ending(path, ".checkpoint.deleted").is_empty());
     let arguments = [&[OsStr::new("tree"), path.as_os_str()], &options[..]].concat();
-    kraftlens(&arguments, status)
+    kraftlens(&arguments)
 }
 
 /// A file as kafka-dump-log prints it.
 fn dump(path: &Path) -> String {
     let options = ["--format", "dump-log", "--reveal"].map(OsStr::new);
-    kraftlens(&[&[OsStr::new("records"), path.as_os_str()], &options[..]].concat(), 0)
+    kraftlens(&[&[OsStr::new("records"), path.as_os_str()], &options[..]].concat())
 }
 
 #[test]
