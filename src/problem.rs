@@ -1,19 +1,20 @@
-//! Problems, recorded with their location while reading continues. Damaged bytes, records that cannot be applied and
-//! audit results all share one type and one set of codes.
+//! What is wrong, in two stages that share one set of codes. A reader records a [`Defect`] with its location and
+//! continues. Only a diagnosis makes a [`Problem`], which adds what is affected and what to do.
 
 mod code;
+mod diagnosed;
 mod help;
 mod list;
 
 pub use code::{Code, RuleCode};
+pub use diagnosed::{Command, Consequence, ConsequenceKind, Evidence, Fix, Problem, Witness};
 pub use help::Help;
-pub use list::{ByFile, Count, Problems};
+pub use list::{BoundedList, ByFile, Count, Defects, Problems};
 
 use crate::error::{Denied, Place};
-use crate::ids::{Epoch, NodeId, Offset, Position};
-use crate::text::{named, shell_word};
+use crate::ids::{Epoch, Offset, Position};
+use crate::text::named;
 use serde::Serialize;
-use std::fmt;
 use std::path::{Path, PathBuf};
 
 named! {
@@ -62,10 +63,10 @@ named! {
     }
 }
 
-/// Something wrong or unusual. Text fields are plain text and contain unescaped names from the input, so escape them
+/// Something wrong or unusual that a reader found: a fact, without advice. Text fields are plain text and contain unescaped names from the input, so escape them
 /// when printing.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Problem {
+pub struct Defect {
     pub code: Code,
     pub severity: Severity,
     pub place: Place,
@@ -83,161 +84,36 @@ pub struct Problem {
     pub effect: Option<StartupEffect>,
     /// A file or directory that has the wrong name, and the path at which Kafka expects it.
     pub rename: Option<(PathBuf, PathBuf)>,
-    /// Further facts for people, each with a label.
-    pub details: Vec<(String, String)>,
     /// The location and description of the other side of a conflict.
     pub other: Option<(Place, String)>,
     /// For a record at which a controller stops: whether the rest would load without it.
     pub rest_loads: Option<bool>,
-    /// The location of the damage that caused this problem, and an explanation.
+    /// The location of the damage that caused this defect, and an explanation.
     pub because: Option<(Place, String)>,
-    /// The affected objects.
-    pub evidence: Option<Evidence>,
-    /// The effects on partitions.
-    pub consequences: Vec<Consequence>,
-    /// Suggested fixes, starting with those that lose no data.
-    pub fixes: Vec<Fix>,
+    /// What sets it apart from other defects of its code.
+    pub circumstance: Option<Circumstance>,
 }
 
-/// A count of the partitions that a problem affects.
+/// A fact about a defect that its code does not imply, and on which the advice depends.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Consequence {
-    pub kind: ConsequenceKind,
-    pub partitions: u64,
-    /// The first affected partition, if known.
-    pub first: Option<String>,
+pub enum Circumstance {
+    /// Because of this snapshot Kafka drops a log with records that the snapshot lacks.
+    DropsRecords,
+    /// The snapshot's contents are older than its name claims.
+    RenamedSnapshot,
+    /// The defect only affects the earlier state that was asked for.
+    EarlierState,
+    /// The missing state may be in this `*.deleted` snapshot.
+    DeletedSnapshot(String),
+    /// The defect is in a snapshot that Kafka does not load.
+    UnusedSnapshot,
+    /// `quorum-state` lists other voters than the log.
+    VotersDiffer,
+    /// The snapshot lacks a controller's registration that the log has.
+    ControllerDropped,
 }
 
-/// What a problem does to partitions.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ConsequenceKind {
-    /// They have no leader.
-    Offline,
-    /// They are below min.insync.replicas, and refuse writes with acks=all.
-    TooFewInSync,
-    /// They have replicas that are out of sync.
-    OutOfSync,
-    /// Their leader is fenced or not registered.
-    LeaderDown,
-    /// They have fewer replicas than min.insync.replicas.
-    TooFewReplicas,
-    /// They have a replica on a broker that is down.
-    ReplicaDown,
-    /// Their directories would be renamed to `-stray`.
-    Strayed,
-    /// Some of a rule's partitions, counted under a label that only people read.
-    Group(&'static str),
-}
-
-impl ConsequenceKind {
-    /// A few words for people: `offline`.
-    pub fn label(self) -> &'static str {
-        match self {
-            Self::Offline => "offline",
-            Self::TooFewInSync => "too few in sync",
-            Self::OutOfSync => "out of sync",
-            Self::LeaderDown => "led by it",
-            Self::TooFewReplicas => "too few replicas",
-            Self::ReplicaDown => "a replica is down",
-            Self::Strayed => "may become strays",
-            Self::Group(label) => label,
-        }
-    }
-}
-
-/// A suggested action.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Fix {
-    /// The condition under which the fix applies, if the files are not enough to decide.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub when: Option<&'static str>,
-    /// An instruction. It does not repeat the command.
-    pub action: String,
-    /// The command that carries it out.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub command: Option<Command>,
-    /// The brokers that it starts. A start can truncate or stray replicas, so a plan has to know.
-    #[serde(skip)]
-    pub starts_brokers: Vec<NodeId>,
-}
-
-/// A command line. `Display` quotes it for a POSIX shell.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "camelCase")]
-pub struct Command {
-    /// The program and its arguments, unquoted.
-    pub argv: Vec<String>,
-    /// Whether it times out while the quorum has no leader.
-    pub needs_leader: bool,
-}
-
-impl Command {
-    /// A command that works without a running cluster: `Command::local(["mv", from, to])`.
-    pub fn local(argv: impl IntoIterator<Item = impl Into<String>>) -> Self {
-        Self { argv: argv.into_iter().map(Into::into).collect(), needs_leader: false }
-    }
-}
-
-impl fmt::Display for Command {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let words: Vec<_> = self.argv.iter().map(|word| shell_word(word)).collect();
-        f.write_str(&words.join(" "))
-    }
-}
-
-impl Fix {
-    /// Creates a fix without a condition or a command.
-    pub fn new(action: impl Into<String>) -> Self {
-        Self { when: None, action: action.into(), command: None, starts_brokers: Vec::new() }
-    }
-
-    /// Sets the condition.
-    pub fn when(self, when: impl Into<Option<&'static str>>) -> Self {
-        Self { when: when.into(), ..self }
-    }
-
-    /// Sets the command.
-    pub fn command(self, command: impl Into<Option<Command>>) -> Self {
-        Self { command: command.into(), ..self }
-    }
-
-    /// Sets the brokers that it starts.
-    pub fn starting(self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
-        Self { starts_brokers: brokers.into_iter().collect(), ..self }
-    }
-
-    /// The rest of the quorum works: what this node lacks can be copied from it.
-    pub const LED: &'static str = "the others have a leader";
-    /// A node that starts now takes part in the election.
-    pub const LEADERLESS: &'static str = "no leader yet";
-}
-
-/// The objects that a problem affects. All are counted, but only the first few are listed.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Evidence {
-    pub count: u64,
-    /// The first few objects.
-    pub objects: Vec<Witness>,
-    /// Whether the problem's summary already describes the only object.
-    pub is_in_summary: bool,
-}
-
-/// An object that a problem affects. Names from the input are not escaped.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Witness {
-    /// The display name, such as `partition orders-0`.
-    pub object: String,
-    /// Its node in the tree: `/image/topics/byName/orders/0`.
-    pub path: String,
-    /// What is wrong with the object.
-    pub what: String,
-    /// The record that caused it.
-    pub place: Place,
-}
-
-/// The data lost to a problem.
+/// The data lost to a defect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lost {
     /// The number of records, if known.
@@ -265,18 +141,18 @@ pub struct Offered {
     pub crc: Option<u32>,
 }
 
-impl Problem {
-    /// How many offered batches one problem lists.
+impl Defect {
+    /// How many offered batches one defect lists.
     pub const OFFERED: usize = 100;
 
-    /// Creates the problem for a file that the current user may not read. Kafka itself may be unaffected.
+    /// Creates the defect for a file that the current user may not read. Kafka itself may be unaffected.
     pub fn denied(path: &Path, denied: &Denied) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let words = format!("{name} is not read: {denied}");
-        Self::new(Code::NotPermitted, Place::file(path), words).step(Denied::ADVICE)
+        Self::new(Code::NotPermitted, Place::file(path), words)
     }
 
-    /// Creates a problem with the code's default severity.
+    /// Creates a defect with the code's default severity.
     pub fn new(code: Code, place: Place, summary: impl Into<String>) -> Self {
         Self {
             code,
@@ -290,13 +166,10 @@ impl Problem {
             kafka: None,
             effect: None,
             rename: None,
-            details: Vec::new(),
             other: None,
             rest_loads: None,
             because: None,
-            evidence: None,
-            consequences: Vec::new(),
-            fixes: Vec::new(),
+            circumstance: None,
         }
     }
 
@@ -318,7 +191,7 @@ impl Problem {
         self
     }
 
-    /// Sets the readable but unapplied batches, keeping at most [`Problem::OFFERED`].
+    /// Sets the readable but unapplied batches, keeping at most [`Defect::OFFERED`].
     pub fn offered(mut self, offered: impl IntoIterator<Item = Offered>) -> Self {
         self.offered = offered.into_iter().take(Self::OFFERED).collect();
         self
@@ -340,38 +213,19 @@ impl Problem {
         Self { rename: Some((path.into(), path.with_file_name(right))), ..self }
     }
 
-    /// Sets the damage that caused this problem.
+    /// Sets the damage that caused this defect.
     pub fn because(mut self, place: Place, why: impl Into<String>) -> Self {
         self.because = Some((place, why.into()));
         self
     }
 
-    /// Sets the affected objects.
-    pub fn evidence(mut self, evidence: Evidence) -> Self {
-        self.evidence = Some(evidence);
-        self
+    /// Sets what distinguishes it from other defects of its code.
+    pub fn circumstance(self, circumstance: Circumstance) -> Self {
+        Self { circumstance: Some(circumstance), ..self }
     }
 
-    /// The consequence of this kind, if it has one.
-    pub fn consequence(&self, kind: ConsequenceKind) -> Option<&Consequence> {
-        self.consequences.iter().find(|consequence| consequence.kind == kind)
-    }
-
-    /// Adds a fix.
-    pub fn fix(mut self, fix: Fix) -> Self {
-        self.fixes.push(fix);
-        self
-    }
-
-    /// Adds a suggested action.
-    pub fn step(self, what: impl Into<String>) -> Self {
-        self.step_when(None, what)
-    }
-
-    /// Adds a suggested action that applies under a condition.
-    pub fn step_when(mut self, when: impl Into<Option<&'static str>>, what: impl Into<String>) -> Self {
-        self.fixes.push(Fix::new(what).when(when));
-        self
+    fn kind(&self) -> (Code, Severity) {
+        (self.code, self.severity)
     }
 
     /// The approximate memory use in bytes.
@@ -382,17 +236,8 @@ impl Problem {
             .into_iter()
             .flatten()
             .map(String::len)
-            .chain(others.into_iter().flatten().map(|(_, text)| text.len()))
-            .chain(self.fixes.iter().map(|fix| fix.action.len()));
-        let witnesses = self.evidence.iter().flat_map(|evidence| &evidence.objects);
-        let lengths = lengths.chain(witnesses.map(|witness| {
-            let texts = [&witness.object, &witness.path, &witness.what].map(String::len);
-            texts.into_iter().fold(size_of::<Witness>(), usize::saturating_add)
-        }));
-        lengths
-            .fold(size_of::<Self>(), usize::saturating_add)
-            .saturating_add(self.summary.len())
-            .saturating_add(self.offered.len().saturating_mul(size_of::<Offered>()))
+            .chain(others.into_iter().flatten().map(|(_, text)| text.len()));
+        size_of::<Self>() + lengths.sum::<usize>() + self.summary.len() + self.offered.len() * size_of::<Offered>()
     }
 
     /// Sets the other side of the conflict.

@@ -9,7 +9,7 @@ use kraftlens::image::State;
 use kraftlens::log::writer::{BatchWriter, CheckpointWriter, checkpoint_name, segment_name};
 use kraftlens::log::{self, BatchHeader, Codec, Log, Options, Trust};
 use kraftlens::model::Kind;
-use kraftlens::problem::Problems;
+use kraftlens::problem::Defects;
 use kraftlens::record::{self, Spans, dynamic, json};
 use kraftlens::schema::{self, Schemas};
 use kraftlens::table::{Filter, Table, select};
@@ -201,7 +201,7 @@ pub fn image(data: &[u8]) {
         };
         let (state, single) = (State::read(Arc::clone(&log)), State::read_watched(log, &mut |_, _| {}));
         assert_eq!(state.image().topics().sums(), single.image().topics().sums());
-        assert_eq!(state.problems().kept(), single.problems().kept());
+        assert_eq!(state.defects().kept(), single.defects().kept());
         for (one, other) in state.image().topics().iter().zip(single.image().topics().iter()) {
             assert_eq!(one.partitions(), other.partitions());
         }
@@ -455,7 +455,7 @@ pub fn side_files(data: &[u8]) {
     files.push(("00000000000000000000.log".into(), Vec::new()));
     with_files(&files, |folder| {
         assess(folder, &options(0));
-        let mut problems = Problems::default();
+        let mut problems = Defects::default();
         let _ = log::MetaProperties::read(&folder.join(names[0]), &mut problems);
         let _ = log::PartitionMetadata::read(&folder.join(names[3]), &mut problems);
     });

@@ -2,7 +2,7 @@
 
 use super::{Context, Standing};
 use crate::error::Place;
-use crate::problem::{Code, Consequence, ConsequenceKind, Problem, Problems, Severity};
+use crate::problem::{Code, Consequence, ConsequenceKind, Defects, Problem, Severity};
 
 /// Whether an effect follows from a cause.
 type Holds = fn(&Context<'_>, &Problem, &Problem) -> bool;
@@ -55,7 +55,7 @@ const PASSING: [Code; 6] = [
 ];
 
 /// Links each problem to its cause.
-pub(super) fn link(all: &mut [Problem], read: &Problems, context: &Context<'_>) {
+pub(super) fn link(all: &mut [Problem], read: &Defects, context: &Context<'_>) {
     for &(effect, cause, holds) in LINKS {
         let find = |code| all.iter().position(|problem| problem.code == code && problem.because.is_none());
         let (Some(at), Some(by)) = (find(effect), find(cause)) else { continue };

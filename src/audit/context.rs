@@ -17,7 +17,7 @@ use crate::kafka::tools::AdminCommand;
 use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
 use crate::preflight::{Cluster, Given, VoterSource};
-use crate::problem::{Code, Command, Problem};
+use crate::problem::{Code, Command, Defect};
 use crate::source::RecordRef;
 use crate::text::Utc;
 use std::collections::{BTreeMap, BTreeSet};
@@ -84,7 +84,7 @@ pub struct Context<'a> {
     /// Which topics allow unclean leader election.
     pub unclean: UncleanElections<'a>,
     /// The problem that reports missing or unreadable records. Objects absent from the state may be in those records.
-    pub missing: Option<&'a Problem>,
+    pub missing: Option<&'a Defect>,
     /// The node id and directory id from meta.properties.
     pub own: Option<(NodeId, Option<Uuid>)>,
     pub brokers: Brokers,

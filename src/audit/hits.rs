@@ -269,13 +269,10 @@ impl<'a> Violations<'a> {
             self.advise();
         }
         let place = self.evidence.objects.first().map(|first| first.place.clone()).unwrap_or_default();
-        let problem = Problem::new(self.rule.code(), place, summary).severity(self.severity).evidence(self.evidence);
-        Some(Problem {
-            kafka: self.kafka.map(str::to_owned),
-            consequences: self.consequences,
-            fixes: self.fixes,
-            ..problem
-        })
+        let mut problem =
+            Problem::new(self.rule.code(), place, summary).severity(self.severity).evidence(self.evidence);
+        problem.kafka = self.kafka.map(str::to_owned);
+        Some(Problem { consequences: self.consequences, fixes: self.fixes, ..problem })
     }
 
     /// `orders-0 has no leader`, `brokers 1 and 2 are down`, `17 of 19 partitions have no leader`.

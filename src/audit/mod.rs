@@ -38,7 +38,7 @@ use crate::activity::Shutdown;
 use crate::ids::{NodeId, Timestamp, Uuid};
 use crate::image::{Change, Hears, Observer, Pass, Progress, State};
 use crate::log::{Base, Log};
-use crate::problem::{Code, ConsequenceKind, Fix, Problem, Problems, RuleCode, Severity};
+use crate::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, RuleCode, Severity};
 use crate::source::RecordRef;
 use crate::verify::check_epochs;
 use std::sync::Arc;
@@ -300,15 +300,15 @@ impl<'a> Reading<'a> {
 
     fn judge(self, wanted: &[&'static Rule], parameters: &Parameters) -> Audit {
         let (mut state, watchers) = self.pass.finish_with();
-        state.add_problems(check_epochs(&state));
+        state.add_defects(check_epochs(&state));
         let (judged, now) = match &self.shutdown {
             Some((shutdown, without)) => (without, shutdown.time),
             None => (&state, state.image().provenance().time),
         };
         let (ruled, accepted) = judge((judged, now), watchers, wanted, parameters);
-        let mut read = state.problems().clone();
+        let mut read = state.defects().clone();
         read.retain_codes(|code| parameters.wants(code));
-        Audit { state, shutdown: self.shutdown, read, ruled, accepted }
+        Audit { state, shutdown: self.shutdown, read: read.convert(), ruled, accepted }
     }
 }
 
@@ -354,12 +354,12 @@ fn judge(
     }
     let place = |code| RULES.iter().position(|rule| rule.code() == code);
     ruled.sort_by_key(|problem| place(problem.code));
-    causes::link(&mut ruled, state.problems(), &context);
+    causes::link(&mut ruled, state.defects(), &context);
     (ruled, accepted)
 }
 
 /// Downgrades a problem about an absent object to info, because the object may be in the missing records.
-fn doubt(problem: &mut Problem, missing: &Problem) {
+fn doubt(problem: &mut Problem, missing: &Defect) {
     let why = match missing.code {
         Code::HistoryMissing | Code::StateBeforeUnknown => {
             "the missing object may predate the log, whose beginning is lost"

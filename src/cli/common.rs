@@ -7,7 +7,7 @@ use super::when::{When, when};
 use crate::error::{Error, ErrorKind, Place, Result};
 use crate::image::State;
 use crate::log::{Base, Log, Moment, Options, Trust};
-use crate::problem::Problems;
+use crate::problem::Defects;
 use crate::schema::{Given, Schemas, Skipped};
 use crate::source::{Archives, Opening};
 use crate::text::{Rfc3339, shell_word};
@@ -260,11 +260,11 @@ impl Common {
     }
 
     /// Damage in the newest snapshot, if this log was opened from an earlier one.
-    pub(crate) fn damage_of_newest(&self, log: &Log) -> Result<Problems> {
+    pub(crate) fn damage_of_newest(&self, log: &Log) -> Result<Defects> {
         if !log.has_other_checkpoints() {
-            return Ok(Problems::default());
+            return Ok(Defects::default());
         }
-        Ok(self.open(log.path())?.problems().clone())
+        Ok(self.open(log.path())?.defects().clone())
     }
 
     /// Queues a note for stderr, unless it is a duplicate.

@@ -68,7 +68,7 @@ pub(crate) fn run(args: &GrowthArgs, common: &Common, console: &mut Console<'_>)
             rows.try_for_each(|row| csv.row(&row, console.out))?;
         }
     }
-    Ok(Outcome::of(log.problems()))
+    Ok(Outcome::of(log.defects()))
 }
 
 /// How many of a list are shown.

@@ -155,20 +155,20 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
         }
         Kind::Topic | Kind::Partition | Kind::Broker if shows_offline => match stopped_cluster_note(state.image()) {
             Some(note) => format!("{note}; --at last-healthy shows the state before"),
-            None => return Ok(Outcome::of(state.problems())),
+            None => return Ok(Outcome::of(state.defects())),
         },
         Kind::EffectiveConfig | Kind::ConfigDifference => match static_sources(table.derived(), &files) {
             Some(note) => note,
-            None => return Ok(Outcome::of(state.problems())),
+            None => return Ok(Outcome::of(state.defects())),
         },
         Kind::Acl if rows == 0 && !args.filters.is_empty() => {
             "prefixed and wildcard ACLs may apply too: `kraftlens list acl:topic:NAME` shows all ACLs for a topic"
                 .to_owned()
         }
-        _ => return Ok(Outcome::of(state.problems())),
+        _ => return Ok(Outcome::of(state.defects())),
     };
     writeln!(console.err, "kraftlens: {}", escape_sentence(&note))?;
-    Ok(Outcome::of(state.problems()))
+    Ok(Outcome::of(state.defects()))
 }
 
 /// Says where static configs come from, unless all brokers reported theirs.

@@ -105,7 +105,7 @@ impl JsonNodes {
 pub(crate) fn answer(path: &Path, common: &Common, show: impl FnOnce(Here<'_>) -> Result<bool, Failure>) -> Answer {
     let state = common.keep(common.read(path)?);
     let failed = show(Here::root(Tree::new(&state, common.secrets())))?;
-    Ok(Outcome { failed, ..Outcome::of(state.problems()) })
+    Ok(Outcome { failed, ..Outcome::of(state.defects()) })
 }
 
 /// A tree and the working directory for relative paths.

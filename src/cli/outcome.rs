@@ -4,7 +4,7 @@ use super::common::Common;
 use super::console::Console;
 use super::pipe;
 use crate::error::{Denied, Error, ErrorKind, Place};
-use crate::problem::{Code, Problem, Problems, Severity};
+use crate::problem::{Code, Defect, Defects, Severity};
 use crate::text::{Escaped, Thousands, shell_word};
 use std::io::{self, Write};
 use std::path::Path;
@@ -19,7 +19,7 @@ pub(crate) const CANNOT: u8 = 2;
 #[derive(Debug, Default)]
 pub(crate) struct Outcome {
     /// What was found in the bytes it read.
-    pub(crate) problems: Problems,
+    pub(crate) defects: Defects,
     /// Whether part of the request failed; the error is already on stderr.
     pub(crate) failed: bool,
     /// Whether the answer is negative (a difference, a problem, a refusal), which gives exit status 1.
@@ -27,15 +27,15 @@ pub(crate) struct Outcome {
 }
 
 impl Outcome {
-    /// Answered in full, from bytes with these problems.
-    pub(crate) fn of(problems: &Problems) -> Self {
-        Self { problems: problems.clone(), ..Self::default() }
+    /// Answered in full, from bytes with these defects.
+    pub(crate) fn of(defects: &Defects) -> Self {
+        Self { defects: defects.clone(), ..Self::default() }
     }
 
-    /// The verdict of a check on a state with these problems. A positive one does not count if data is unreadable.
-    pub(crate) fn verdict(problems: &Problems, negative: bool) -> Self {
-        let is_damaged = problems.counts().any(|(code, severity, _)| severity == Severity::Error && code.is_damage());
-        Self { negative, failed: is_damaged && !negative, ..Self::of(problems) }
+    /// The verdict of a check on a state with these defects. A positive one does not count if data is unreadable.
+    pub(crate) fn verdict(defects: &Defects, negative: bool) -> Self {
+        let is_damaged = defects.counts().any(|(code, severity, _)| severity == Severity::Error && code.is_damage());
+        Self { negative, failed: is_damaged && !negative, ..Self::of(defects) }
     }
 
     /// Not answered.
@@ -196,13 +196,13 @@ pub(crate) fn complain(error: &Error, err: &mut dyn Write) {
 }
 
 /// Prints the worst damage. Returns whether there was any.
-pub(crate) fn report_damage(problems: &Problems, err: &mut dyn Write) -> bool {
+pub(crate) fn report_damage(defects: &Defects, err: &mut dyn Write) -> bool {
     let first = |severity| {
-        let mut kept = problems.kept().iter();
+        let mut kept = defects.kept().iter();
         kept.find(|f| f.severity == severity && f.code.is_damage())
     };
     let count = |severity| -> u64 {
-        let counts = problems.counts();
+        let counts = defects.counts();
         counts
             .filter(|(code, weight, _)| *weight == severity && code.is_damage())
             .fold(0, |sum, (_, _, n)| sum.saturating_add(n))
@@ -217,9 +217,9 @@ pub(crate) fn report_damage(problems: &Problems, err: &mut dyn Write) -> bool {
 
 /// The exit status of a command that completed.
 fn closing(outcome: &Outcome, common: &Common, err: &mut dyn Write) -> u8 {
-    let is_damaged = report_damage(&outcome.problems, err);
+    let is_damaged = report_damage(&outcome.defects, err);
     // An unknown tag is only a note, but it is unknown data all the same.
-    if common.strict && (is_damaged || outcome.problems.counts().any(|(code, ..)| code == Code::UnknownTag)) {
+    if common.strict && (is_damaged || outcome.defects.counts().any(|(code, ..)| code == Code::UnknownTag)) {
         let code = if is_damaged { String::new() } else { format!(" [{}]", Code::UnknownTag) };
         let _ = writeln!(err, "kraftlens: --strict: found damaged or unknown data{code}");
         return CANNOT;
@@ -231,10 +231,10 @@ fn closing(outcome: &Outcome, common: &Common, err: &mut dyn Write) -> u8 {
     }
 }
 
-/// One line: the worst problem, and how many more there are.
-fn name(problem: &Problem, errors: u64, warnings: u64, err: &mut dyn Write) {
-    let place = if problem.place == Place::default() { String::new() } else { format!("{}: ", problem.place) };
-    let (errors, warnings) = match problem.severity {
+/// One line: the worst defect, and how many more there are.
+fn name(defect: &Defect, errors: u64, warnings: u64, err: &mut dyn Write) {
+    let place = if defect.place == Place::default() { String::new() } else { format!("{}: ", defect.place) };
+    let (errors, warnings) = match defect.severity {
         Severity::Error => (errors.saturating_sub(1), warnings),
         _ => (errors, warnings.saturating_sub(1)),
     };
@@ -245,6 +245,6 @@ fn name(problem: &Problem, errors: u64, warnings: u64, err: &mut dyn Write) {
         .collect::<Vec<_>>()
         .join(" and ");
     let more = if more.is_empty() { more } else { format!(", and {more}") };
-    let line = format!("kraftlens: {place}{}: {} [{}]{more}", problem.severity, problem.summary, problem.code);
+    let line = format!("kraftlens: {place}{}: {} [{}]{more}", defect.severity, defect.summary, defect.code);
     let _ = writeln!(err, "{}", Escaped(&line));
 }

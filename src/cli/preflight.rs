@@ -145,7 +145,7 @@ pub(crate) fn run(args: &PreflightArgs, common: &Common, console: &mut Console<'
         }
         PreflightFormat::Text => console.show(&page::preflight(&preflight, args.verbose))?,
     }
-    let mut outcome = Outcome::verdict(state.problems(), preflight.accepted.is_some() && !preflight.is_yes());
+    let mut outcome = Outcome::verdict(state.defects(), preflight.accepted.is_some() && !preflight.is_yes());
     outcome.failed |= preflight.accepted.is_none();
     Ok(outcome)
 }

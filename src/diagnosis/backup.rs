@@ -4,7 +4,7 @@ use crate::ids::Offset;
 use crate::image::State;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::is_secret_config;
-use crate::problem::{Code, Problem, Severity};
+use crate::problem::{Code, Defect, Severity};
 use crate::text::{counted, listed};
 use serde::Serialize;
 
@@ -26,10 +26,10 @@ impl Backup {
     pub fn of(state: &State) -> Self {
         let (image, log) = (state.image(), state.image().log());
         let is_in_snapshot =
-            |problem: &&Problem| log.checkpoint().is_some_and(|file| problem.place.file.as_ref() == Some(file.path()));
+            |problem: &&Defect| log.checkpoint().is_some_and(|file| problem.place.file.as_ref() == Some(file.path()));
         let gap = log.missing().filter(|problem| problem.code != Code::MissingEnd);
         let lacks_start = gap.is_some_and(|gap| matches!(gap.code, Code::HistoryMissing | Code::StateBeforeUnknown))
-            || log.problems().kept().iter().filter(is_in_snapshot).any(|problem| problem.severity == Severity::Error);
+            || log.defects().kept().iter().filter(is_in_snapshot).any(|problem| problem.severity == Severity::Error);
         let first_lost =
             gap.and_then(|gap| gap.lost.as_ref().and_then(|lost| Some(lost.offsets?.0)).or(gap.place.offset));
         let end = first_lost.map(|first| first.plus(-1)).into_iter().fold(image.provenance().offset, Offset::min);

@@ -7,7 +7,7 @@ use crate::ids::Offset;
 use crate::image::State;
 use crate::log::{Base, Log};
 use crate::predict::{Election, StartupEvent, lost_objects};
-use crate::problem::{Code, Fix, Lost, Problem, Problems, Severity, StartupEffect};
+use crate::problem::{Code, Defect, Defects, Fix, Lost, Problem, Problems, Severity, StartupEffect};
 use crate::source::EntryKind;
 use crate::text::listed;
 use crate::verify::{check_every_record, check_snapshot};
@@ -16,25 +16,25 @@ use std::sync::Arc;
 
 /// Reopens a log from an earlier snapshot or from its beginning, if it has one and that part is undamaged.
 pub(super) fn open_earliest(log: &Log) -> Option<Arc<Log>> {
-    if log.folder().is_none() || log.is_earliest() || has_damaged_records(log.problems()) {
+    if log.folder().is_none() || log.is_earliest() || has_damaged_records(log.defects()) {
         return None;
     }
     let base = |log: &Log| log.checkpoint().map(|file| Arc::clone(file.path()));
     let earliest = log.again(log.until(), Base::Earliest).ok()?;
-    (base(&earliest) != base(log) && !has_damaged_records(earliest.problems())).then(|| Arc::new(earliest))
+    (base(&earliest) != base(log) && !has_damaged_records(earliest.defects())).then(|| Arc::new(earliest))
 }
 
 /// Whether the log or a snapshot is damaged. The small files beside them do not affect the history.
-pub(super) fn has_damaged_records(problems: &Problems) -> bool {
+pub(super) fn has_damaged_records(problems: &Defects) -> bool {
     let errors = problems.counts().filter(|(_, severity, _)| *severity == Severity::Error);
     errors.map(|(code, ..)| code).any(|code| code.is_damage() && !matches!(code, Code::NoIdentity | Code::BadSideFile))
 }
 
 /// Runs all checks of a node's metadata directory. `replayed` is its state as read from [`open_earliest`].
 pub(super) fn check(node: &Node, replayed: Option<&State>, options: &DiagnoseOptions) -> Problems {
-    let mut problems = node.problems().clone();
-    if let Some(replayed) = replayed.filter(|state| !has_damaged_records(state.problems())) {
-        let mut earlier = replayed.problems().clone().beyond(&problems);
+    let mut problems = node.defects().clone();
+    if let Some(replayed) = replayed.filter(|state| !has_damaged_records(state.defects())) {
+        let mut earlier = replayed.defects().clone().beyond(&problems);
         // A controller rewrites only the state that it loads.
         earlier.retain_codes(|code| code != Code::UnwritableState);
         problems.extend(earlier);
@@ -51,9 +51,10 @@ pub(super) fn check(node: &Node, replayed: Option<&State>, options: &DiagnoseOpt
     if let Some(missing) = node.log.missing().filter(|_| has_only_empty_files(&node.log)) {
         let summary = "every file in the metadata directory is empty, so this copy is useless".to_owned();
         let fix = Fix::new("find another copy; do not repair these files");
-        return [Problem { summary, kafka: None, fixes: vec![fix], ..missing.clone() }].into_iter().collect();
+        let defect = Defect { summary, kafka: None, ..missing.clone() };
+        return [Problem::without_advice(defect).fix(fix)].into_iter().collect();
     }
-    problems
+    problems.convert()
 }
 
 fn has_only_empty_files(log: &Log) -> bool {
@@ -65,7 +66,7 @@ fn has_only_empty_files(log: &Log) -> bool {
 
 /// Finds a file that Kafka's user, taken to be the owner of the metadata directory, may not open.
 // Kafka: LogLoader.removeTempFilesAndCollectSwapFiles wants to read every file, also one that it never loads.
-fn check_access(log: &Log) -> Option<Problem> {
+fn check_access(log: &Log) -> Option<Defect> {
     let (files, dir) = (log.storage(), log.folder()?);
     let user = files.access(dir).filter(|user| user.uid != 0)?;
     let mut entries = files.entries(dir).ok()?;
@@ -85,7 +86,7 @@ fn check_access(log: &Log) -> Option<Problem> {
         access.mode,
         user.uid
     );
-    let problem = Problem::new(Code::WrongOwner, Place::file(path), summary);
+    let problem = Defect::new(Code::WrongOwner, Place::file(path), summary);
     Some(problem.at_start(StartupEffect::Refuses, format!("refuses to start as user {}; no byte is damaged", user.uid)))
 }
 
@@ -96,7 +97,7 @@ pub(super) fn rank(problems: &Problems, election: &Election<'_>, node: NodeRef) 
     // A file that is damaged in the archive may be fine on the node.
     let in_archive: Vec<Problem> = all.iter().filter(|problem| problem.code == Code::BadArchive).cloned().collect();
     let mut first: Vec<Problem> = Vec::new();
-    for event in election.startups[node].blockers(problems) {
+    for event in election.startups[node].blockers(problems.kept()) {
         let here = all.iter().enumerate().filter(|(_, problem)| problem.place == event.place);
         let worst =
             here.max_by_key(|(index, problem)| (problem.code.severity(), Reverse(*index))).map(|(index, _)| index);

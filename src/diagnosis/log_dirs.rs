@@ -6,7 +6,7 @@ use crate::ids::Uuid;
 use crate::image::State;
 use crate::log::Base;
 use crate::log_dirs::{Disks, Found, Known, LogDir, Missing, Suffix, TopicId, missing, registered, survey};
-use crate::problem::{Code, Fix, Problem, Problems, Severity};
+use crate::problem::{Code, Defect, Fix, Problem, Problems, Severity};
 use crate::text::{counted, listed};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -34,10 +34,10 @@ pub(super) fn check(cluster: &Cluster, index: NodeRef, best: &Known) -> (Disks, 
     let mut disks = survey(&node.log_dirs, known, node.id().map(|id| id.0), node.cluster_id());
     let mut problems = std::mem::take(&mut disks.problems);
     problems.retain(|problem| {
-        let is_same = |read: &Problem| {
+        let is_same = |read: &Defect| {
             read.code == problem.code && (read.place.file == problem.place.file || read.code == Code::NoIdentity)
         };
-        !node.problems().kept().iter().any(is_same)
+        !node.defects().kept().iter().any(is_same)
     });
     if let Some((known, id)) = known.zip(node.id()) {
         let registered = registered(known.state.image(), id.0);

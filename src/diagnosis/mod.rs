@@ -2,6 +2,7 @@
 //!
 //! `info`, `audit`, `verify`, `compare` and the browser all call [`diagnose`], and only select from its result.
 
+mod advice;
 mod backup;
 mod cause;
 mod files;
@@ -123,7 +124,7 @@ fn audit_state(node: &Node, parameters: &Parameters, progress: &dyn Progress) ->
         let state = replayed.insert(audit.state.clone());
         let has_same_end = state.image().provenance().offset == node.state().image().provenance().offset;
         let agrees = || check_snapshot(state, node.state()).worst() <= Some(Severity::Info);
-        if has_same_end && !files::has_damaged_records(state.problems()) && agrees() {
+        if has_same_end && !files::has_damaged_records(state.defects()) && agrees() {
             return Some((audit, replayed));
         }
     }

@@ -7,7 +7,7 @@ use crate::evidence::{Cluster, Fork, ForkKind, NodeRef, compare_snapshots, overl
 use crate::ids::{NodeId, Offset};
 use crate::log_dirs::registered;
 use crate::predict::Election;
-use crate::problem::{Code, Fix, Lost, Problem, Severity, StartupEffect};
+use crate::problem::{Code, Defect, Fix, Lost, Problem, Severity, StartupEffect};
 use crate::text::{Thousands, Utc, counted, listed};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -65,7 +65,7 @@ fn damaged_headers(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         let summary = format!("a batch on {} has a damaged offset or epoch, which no CRC covers", cluster.name(node));
         let kafka = "may take this log for the newest, and then truncates the intact ones";
         cause(cluster, Code::DamagedHeader, &[node], summary)
-            .with(|p| Problem { place: place.clone(), ..p }.kafka(kafka))
+            .with(|p| Problem { defect: Defect { place: place.clone(), ..p.defect }, ..p }.kafka(kafka))
     };
     cluster.damaged_headers.iter().map(report).collect()
 }

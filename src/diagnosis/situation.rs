@@ -73,7 +73,7 @@ impl Situation {
         let image = audit.state.image();
         let (log, at) = (image.log(), image.provenance());
         let last = PointInTime { offset: at.offset, time: at.time };
-        let mut found = audit.state.problems().counts().chain(audit.read.counts());
+        let mut found = audit.state.defects().counts().chain(audit.read.counts());
         let known = Some(last).filter(|last| last.offset >= Offset(0));
         if found.any(|(code, ..)| code == Code::MissingEnd) && !log.goes_on() {
             return known.map_or(Self::LogGone, |last| Self::LogCut { last });

@@ -2,18 +2,18 @@
 
 use super::Difference;
 use crate::image::State;
-use crate::problem::{Code, Problem, Severity};
+use crate::problem::{Code, Defect, Severity};
 
-/// The problems that make a state unfit for comparison: damaged files, and records that are missing or not understood.
+/// The defects that make a state unfit for comparison: damaged files, and records that are missing or not understood.
 /// A half-written last batch is not among them, since every copy of a running node may end in one.
-pub fn damage(state: &State) -> impl Iterator<Item = &Problem> {
-    let is_error = |problem: &Problem| problem.severity == Severity::Error && problem.code.is_damage();
-    state.problems().kept().iter().filter(move |problem| is_error(problem) || loses_records(problem, state))
+pub fn damage(state: &State) -> impl Iterator<Item = &Defect> {
+    let is_error = |defect: &Defect| defect.severity == Severity::Error && defect.code.is_damage();
+    state.defects().kept().iter().filter(move |defect| is_error(defect) || loses_records(defect, state))
 }
 
-fn loses_records(problem: &Problem, state: &State) -> bool {
-    match problem.code {
-        Code::CutBatch | Code::ZeroTail => problem.severity == Severity::Error,
+fn loses_records(defect: &Defect, state: &State) -> bool {
+    match defect.code {
+        Code::CutBatch | Code::ZeroTail => defect.severity == Severity::Error,
         // Some types were withdrawn from Kafka and never changed the state.
         Code::UnknownRecordType | Code::UnknownRecordVersion => state.unapplied().records > 0,
         Code::NoFooter
@@ -25,7 +25,7 @@ fn loses_records(problem: &Problem, state: &State) -> bool {
         | Code::BadArchive
         | Code::MisnamedFile => true,
         Code::EmptyLog => state.image().log().batch_count() == 0,
-        code => code.is_damage() && problem.lost.is_some(),
+        code => code.is_damage() && defect.lost.is_some(),
     }
 }
 
@@ -47,11 +47,11 @@ impl Loss {
         let other_end = other.image().provenance().offset;
         // A renamed snapshot does not say where it ends.
         let is_ordered = same_history && (other_end.0 >= 0 || other_log.checkpoint().is_none());
-        let assess = |problem: &Problem| {
-            let file = problem.place.file.as_ref();
-            let offsets = problem.lost.as_ref().and_then(|lost| lost.offsets);
-            let first = offsets.map(|(first, _)| first).or(problem.place.offset);
-            if log.apply_from() == other_log.apply_from() && other.problems().kept().contains(problem) {
+        let assess = |defect: &Defect| {
+            let file = defect.place.file.as_ref();
+            let offsets = defect.lost.as_ref().and_then(|lost| lost.offsets);
+            let first = offsets.map(|(first, _)| first).or(defect.place.offset);
+            if log.apply_from() == other_log.apply_from() && other.defects().kept().contains(defect) {
                 Self::Harmless
             } else if log.checkpoint().is_some_and(|snapshot| Some(snapshot.path()) == file) {
                 Self::Objects
@@ -65,8 +65,8 @@ impl Loss {
                 Self::Anything
             }
         };
-        let problems = state.problems().kept().iter().filter(|problem| loses_records(problem, state));
-        problems.map(assess).max().unwrap_or(Self::Harmless)
+        let defects = state.defects().kept().iter().filter(|defect| loses_records(defect, state));
+        defects.map(assess).max().unwrap_or(Self::Harmless)
     }
 }
 

@@ -264,7 +264,7 @@ impl Collector<'_> {
 /// Whether a path failed to open only because it is something else, which a directory search would skip too.
 fn is_unrelated(error: &Error, files: &Files, path: &Path) -> bool {
     let is_named = path.extension().is_some_and(|extension| extension == "checkpoint");
-    let is_damaged = files.archive().is_some() && !files.problems(path).is_empty();
+    let is_damaged = files.archive().is_some() && !files.defects(path).is_empty();
     matches!(error.kind(), ErrorKind::NoMetadata | ErrorKind::NotMetadata { .. }) && !is_named && !is_damaged
 }
 

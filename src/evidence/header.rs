@@ -43,9 +43,9 @@ pub(super) fn find_damaged_header(node: NodeRef, all: &[Arc<Node>]) -> Option<Pl
 /// The indexes of the batches on both sides of each break in the sequence of offsets or epochs.
 fn suspects(node: &Node) -> Vec<usize> {
     use Code::{EpochFalls, LeaderChangeMismatch, MisnumberedBatch, OffsetGap, OffsetOverlap};
-    let breaks = node.state().problems().kept().iter().filter(|problem| {
-        matches!(problem.code, EpochFalls | LeaderChangeMismatch | MisnumberedBatch | OffsetGap | OffsetOverlap)
+    let breaks = node.state().defects().kept().iter().filter(|defect| {
+        matches!(defect.code, EpochFalls | LeaderChangeMismatch | MisnumberedBatch | OffsetGap | OffsetOverlap)
     });
-    let batches = breaks.filter_map(|problem| Some(node.log.at_place(&problem.place)?.0.index()));
+    let batches = breaks.filter_map(|defect| Some(node.log.at_place(&defect.place)?.0.index()));
     batches.flat_map(|index| [index.saturating_sub(1), index]).collect()
 }

@@ -5,7 +5,7 @@ use crate::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::image::State;
 use crate::log::{Batch, FileKind, Log, METADATA_FOLDER, MetaProperties, Options, Record, ServerProperties};
 use crate::log_dirs::LogDir;
-use crate::problem::{Code, Problems, Severity};
+use crate::problem::{Code, Defects, Severity};
 use crate::record::{Frame, NoOpRecord};
 use crate::verify::{check_epochs, check_loaded};
 use std::path::{Path, PathBuf};
@@ -24,13 +24,13 @@ pub struct Node {
     /// Its `server.properties`, if one was given or lies beside a log directory.
     pub config: Option<ServerProperties>,
     state: OnceLock<State>,
-    problems: OnceLock<Problems>,
+    defects: OnceLock<Defects>,
 }
 
 impl Node {
     /// A node of which only the metadata is known.
     pub fn from_log(log: Arc<Log>) -> Self {
-        Self { log, log_dirs: Vec::new(), config: None, state: OnceLock::new(), problems: OnceLock::new() }
+        Self { log, log_dirs: Vec::new(), config: None, state: OnceLock::new(), defects: OnceLock::new() }
     }
 
     /// Opens the metadata at `metadata`, or else what formatting left in the first log directory.
@@ -78,22 +78,22 @@ impl Node {
     pub fn state(&self) -> &State {
         self.state.get_or_init(|| {
             let mut state = State::read(Arc::clone(&self.log));
-            state.add_problems(check_epochs(&state));
+            state.add_defects(check_epochs(&state));
             state
         })
     }
 
-    /// Supplies [`Node::state`], with the problems of `check_epochs`, from a replay that was needed anyway.
+    /// Supplies [`Node::state`], with the defects of `check_epochs`, from a replay that was needed anyway.
     pub fn cache_state(&self, state: &State) {
         self.state.get_or_init(|| state.clone());
     }
 
     /// What is wrong with the files that Kafka loads at a start.
-    pub fn problems(&self) -> &Problems {
-        self.problems.get_or_init(|| {
-            let mut problems = self.state().problems().clone();
-            problems.extend(check_loaded(&self.log));
-            problems
+    pub fn defects(&self) -> &Defects {
+        self.defects.get_or_init(|| {
+            let mut defects = self.state().defects().clone();
+            defects.extend(check_loaded(&self.log));
+            defects
         })
     }
 
@@ -166,7 +166,7 @@ impl Node {
     /// The number of errors and of warnings about damaged files.
     pub fn damage(&self) -> (u64, u64) {
         let (mut errors, mut warnings) = (0, 0);
-        for (code, severity, count) in self.problems().counts().filter(|(code, ..)| code.is_damage()) {
+        for (code, severity, count) in self.defects().counts().filter(|(code, ..)| code.is_damage()) {
             // A snapshot with a wrong end offset in its name makes the copy seem further ahead.
             if severity == Severity::Error || code == Code::SnapshotMismatch {
                 errors += count;

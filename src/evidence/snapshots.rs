@@ -43,7 +43,7 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
     }
     let read = |(node, path): (NodeRef, Arc<Path>)| {
         let state = State::read(Arc::new(Log::open(&path, cluster.nodes[node].log.options()).ok()?));
-        (!state.problems().is_damaged()).then_some(((node, path), state))
+        (!state.defects().is_damaged()).then_some(((node, path), state))
     };
     let mut found = Vec::new();
     for files in by_id.into_values().filter(|files| files.len() > 1) {

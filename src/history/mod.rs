@@ -29,7 +29,7 @@ use crate::image::{
 };
 use crate::log::{Batch, Log, Moment};
 use crate::model::{About, FieldChange, Id, Object, ObjectChange, Part, Query, TopicNames, changes, compare};
-use crate::problem::Problem;
+use crate::problem::Defect;
 use crate::record::{self, Frame, MetadataRecord};
 use crate::schema::Schemas;
 use crate::source::RecordRef;
@@ -109,7 +109,7 @@ impl<'a, S: FnMut(&Event<'a>)> History<'a, S> {
     }
 
     /// Skips unselected partitions, for callers that need only the events. The resulting image is incomplete and its
-    /// problems are meaningless.
+    /// defects are meaningless.
     pub fn alone(mut self) -> Self {
         self.is_alone = true;
         self
@@ -309,18 +309,18 @@ impl<'a, S: FnMut(&Event<'a>)> Observer for History<'a, S> {
         });
     }
 
-    fn refused(&mut self, at: RecordRef, problem: &Problem, applied: bool) {
+    fn refused(&mut self, at: RecordRef, defect: &Defect, applied: bool) {
         let kind = if applied { EventKind::AppliedWithWarning } else { EventKind::Refused };
         if let Some(record) = Records::of(self.log).read(at) {
-            self.tell_record(kind, at, &record, &format!("{} [{}]", problem.summary, problem.code));
+            self.tell_record(kind, at, &record, &format!("{} [{}]", defect.summary, defect.code));
         }
     }
 
-    fn unread(&mut self, at: RecordRef, problem: &Problem) {
+    fn unread(&mut self, at: RecordRef, defect: &Defect) {
         // Only the bytes before the leftover show what the record is about.
         let record = self.log.record(at).map(|record| record::read(record.value().unwrap_or_default()));
         if let Some(Err(record::Unread::Leftover(_, meant, _))) = record {
-            self.tell_record(EventKind::Unread, at, &meant, &format!("{} [{}]", problem.summary, problem.code));
+            self.tell_record(EventKind::Unread, at, &meant, &format!("{} [{}]", defect.summary, defect.code));
         }
     }
 

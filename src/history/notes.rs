@@ -25,11 +25,11 @@ pub(super) fn notes<'a>(log: &Log, files: &[IgnoredFile], after: Offset) -> Vec<
     notes
 }
 
-/// The inclusive ranges of offsets that should be replayed but cannot, in order, each with the code of its problem.
+/// The inclusive ranges of offsets that should be replayed but cannot, in order, each with the code of its defect.
 pub(super) fn missing_offsets(log: &Log) -> impl Iterator<Item = (Offset, Offset, Code)> {
-    let lost = log.problems().kept().iter().filter_map(|problem| {
-        let (first, last) = problem.lost.as_ref()?.offsets?;
-        (log.reaches(first) && last >= log.apply_from()).then_some((first, last, problem.code))
+    let lost = log.defects().kept().iter().filter_map(|defect| {
+        let (first, last) = defect.lost.as_ref()?.offsets?;
+        (log.reaches(first) && last >= log.apply_from()).then_some((first, last, defect.code))
     });
     let mut lost: Vec<_> = lost.collect();
     lost.sort_by_key(|(first, ..)| *first);

@@ -2,7 +2,7 @@
 
 use crate::error::Place;
 use crate::log::Log;
-use crate::problem::{Code, Problem, Severity};
+use crate::problem::{Code, Defect, Severity};
 use crate::source::RecordRef;
 
 /// A record that the image rejects, or applies but reports.
@@ -99,26 +99,26 @@ impl Conflict {
         self.0.record
     }
 
-    /// Converts the conflict to a problem, resolving its records to file locations.
-    pub fn problem(self, log: &Log) -> Problem {
+    /// Converts the conflict to a defect, resolving its records to file locations.
+    pub fn defect(self, log: &Log) -> Defect {
         let parts = *self.0;
-        let mut problem = Problem::new(parts.code, place(log, parts.record), parts.summary);
+        let mut defect = Defect::new(parts.code, place(log, parts.record), parts.summary);
         if let Some(severity) = parts.severity {
-            problem = problem.severity(severity);
+            defect = defect.severity(severity);
         }
         if let Some((expected, found)) = parts.values {
-            problem = problem.values(expected, found);
+            defect = defect.values(expected, found);
         }
         if let Some((record, what)) = parts.other {
-            problem = problem.against(place(log, record), what);
+            defect = defect.against(place(log, record), what);
         }
-        problem.rest_loads = (!parts.goes_on).then_some(true);
+        defect.rest_loads = (!parts.goes_on).then_some(true);
         let default = if parts.applied {
             "the controller stops at this record; brokers apply it"
         } else {
             "the controller stops at this record; brokers skip it"
         };
-        problem.kafka(parts.kafka.unwrap_or(default))
+        defect.kafka(parts.kafka.unwrap_or(default))
     }
 }
 

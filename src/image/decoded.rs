@@ -1,9 +1,9 @@
 //! Decodes a metadata record with the typed readers, a user-supplied schema or, on request, the newest known layout.
 
-use super::reader::{unknown_tags_problem, unread_problem};
+use super::reader::{unknown_tags_defect, unread_defect};
 use crate::error::Place;
 use crate::log::{Log, Record};
-use crate::problem::{Code, Problem};
+use crate::problem::{Code, Defect};
 use crate::record::dynamic::{self, Decoded, Undecoded};
 use crate::record::{self, EncodeFault, Frame, FrameFault, MetadataRecord, Reading, Unread, as_built_in, by_newest};
 use crate::schema::Schemas;
@@ -138,13 +138,13 @@ impl<'a> DecodedRecord<'a> {
         }
     }
 
-    /// Returns a problem if any part of the record was not understood.
-    pub fn problem(&self, place: impl FnOnce() -> Place) -> Option<Problem> {
+    /// Returns a defect if any part of the record was not understood.
+    pub fn defect(&self, place: impl FnOnce() -> Place) -> Option<Defect> {
         let version = |frame: &Frame<'_>| format!("version {}", frame.version);
         match self {
             Self::Typed(_) | Self::ByName(..) | Self::Named(_) => {
                 let tags = self.unknown_tags();
-                (tags > 0).then(|| unknown_tags_problem(place(), self.type_name(), tags))
+                (tags > 0).then(|| unknown_tags_defect(place(), self.type_name(), tags))
             }
             Self::Assumed(_, decoded, frame) => {
                 let what = format!(
@@ -153,7 +153,7 @@ impl<'a> DecodedRecord<'a> {
                     version(frame),
                     version(&decoded.frame)
                 );
-                Some(Problem::new(Code::UnknownRecordVersion, place(), what))
+                Some(Defect::new(Code::UnknownRecordVersion, place(), what))
             }
             Self::Misfit(decoded, fault) => {
                 let what = format!(
@@ -161,7 +161,7 @@ impl<'a> DecodedRecord<'a> {
                     self.type_name(),
                     version(&decoded.frame)
                 );
-                Some(Problem::new(Code::UnknownRecordVersion, place(), what))
+                Some(Defect::new(Code::UnknownRecordVersion, place(), what))
             }
             Self::Leftover(decoded) => {
                 let what = format!(
@@ -170,9 +170,9 @@ impl<'a> DecodedRecord<'a> {
                     version(&decoded.frame),
                     counted(decoded.leftover.len(), "byte", "bytes")
                 );
-                Some(Problem::new(Code::LeftoverBytes, place(), what))
+                Some(Defect::new(Code::LeftoverBytes, place(), what))
             }
-            Self::Unread(unread) => Some(unread_problem(place(), unread)),
+            Self::Unread(unread) => Some(unread_defect(place(), unread)),
         }
     }
 

@@ -4,13 +4,13 @@ use super::Image;
 use super::conflict::place;
 use crate::ids::Uuid;
 use crate::log::Log;
-use crate::problem::{Code, Problem, Problems};
+use crate::problem::{Code, Defect, Defects};
 use crate::source::RecordRef;
 use std::collections::HashMap;
 
 /// Reports each broker that registers a directory that belongs to another broker. A controller stops at such a record.
 // Kafka: ClusterControlManager tracks the owner of each directory and throws if another broker claims it.
-pub(super) fn shared(log: &Log, image: &Image, problems: &mut Problems) {
+pub(super) fn shared(log: &Log, image: &Image, defects: &mut Defects) {
     let mut brokers: Vec<_> = image.cluster().brokers().values().collect();
     brokers.sort_by_key(|broker| broker.log_dirs);
     let mut owners: HashMap<Uuid, (i32, RecordRef)> = HashMap::new();
@@ -26,15 +26,11 @@ pub(super) fn shared(log: &Log, image: &Image, problems: &mut Problems) {
             }
             let words =
                 format!("broker {} registers log directory {directory}, which belongs to broker {owner}", broker.id);
-            let mut problem = Problem::new(Code::SharedDirectory, place(log, broker.log_dirs), words)
+            let mut defect = Defect::new(Code::SharedDirectory, place(log, broker.log_dirs), words)
                 .against(place(log, record), format!("broker {owner} with the same directory"))
-                .kafka("a controller stops at this record; brokers apply it")
-                .step(
-                    "one of the two runs on a copy of the other's disk: stop it, and format its disk again so that it \
-                     gets new ids",
-                );
-            problem.rest_loads = Some(true);
-            problems.push(problem);
+                .kafka("a controller stops at this record; brokers apply it");
+            defect.rest_loads = Some(true);
+            defects.push(defect);
         }
     }
 }

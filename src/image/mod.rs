@@ -49,7 +49,7 @@ pub use observer::{Hears, NoObserver, Observer};
 pub use partition::{Directories, Partition, PartitionView};
 pub use quorum::{Endpoint, EpochLeader, Quorum, QuorumKind, Voter, VoterSet};
 pub use quotas::{Entity, EntityQuotas, Quota, Quotas};
-pub use reader::{unknown_tags_problem, unread_problem};
+pub use reader::{unknown_tags_defect, unread_defect};
 pub use record_map::RecordMap;
 pub use records::Records;
 pub use replay::{Replay, Transaction, TransactionEnd};

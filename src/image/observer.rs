@@ -5,7 +5,7 @@ use super::partition::Partition;
 use super::replay::Transaction;
 use crate::ids::Uuid;
 use crate::log::Batch;
-use crate::problem::Problem;
+use crate::problem::Defect;
 use crate::source::RecordRef;
 
 /// Receives events in reading order: the snapshot, then the segments. A transaction's records take effect when it
@@ -24,7 +24,7 @@ pub trait Observer {
     /// A record was read, whether or not it takes effect. Only `Hears::All` guarantees a call for every record.
     fn record(&mut self) {}
 
-    /// Whether to apply a partition's records. Skipping partitions keeps the image small, but makes problems about them
+    /// Whether to apply a partition's records. Skipping partitions keeps the image small, but makes defects about them
     /// meaningless. Records in a transaction are never skipped.
     fn takes_partition(&self, topic: Uuid, number: i32) -> bool {
         let _ = (topic, number);
@@ -42,13 +42,13 @@ pub trait Observer {
     }
 
     /// A record caused a conflict. If `applied` is set, it took effect anyway.
-    fn refused(&mut self, at: RecordRef, problem: &Problem, applied: bool) {
-        let _ = (at, problem, applied);
+    fn refused(&mut self, at: RecordRef, defect: &Defect, applied: bool) {
+        let _ = (at, defect, applied);
     }
 
     /// A record was not understood, and so has no effect.
-    fn unread(&mut self, at: RecordRef, problem: &Problem) {
-        let _ = (at, problem);
+    fn unread(&mut self, at: RecordRef, defect: &Defect) {
+        let _ = (at, defect);
     }
 
     /// A transaction was aborted, so the `held` records are never applied.

@@ -1,4 +1,4 @@
-//! The single pass over a log: counts records, applies them and collects problems.
+//! The single pass over a log: counts records, applies them and collects defects.
 
 use super::conflict::{Conflict, place};
 use super::observer::{Hears, Observer};
@@ -12,8 +12,8 @@ use crate::bytes::{Fault, Malformed};
 use crate::error::Place;
 use crate::ids::{Offset, Uuid};
 use crate::kafka::levels;
-use crate::log::{Batch, Log, Record, RecordProblem};
-use crate::problem::{Code, Fix, Lost, Problem, Problems, Severity, StartupEffect};
+use crate::log::{Batch, Log, Record, RecordDefect};
+use crate::problem::{Code, Defect, Defects, Lost, Severity, StartupEffect};
 use crate::record::{
     self, FeatureLevelRecord, Frame, FrameFault, MetadataRecord, PartitionChangeRecord, PartitionRecord, Reading,
     Unread,
@@ -34,8 +34,8 @@ pub(super) struct Reader<'a, O> {
 /// The results accumulated during a pass.
 #[derive(Clone, Debug)]
 pub(super) struct Learnt {
-    /// Problems with records. Byte-level problems are stored in the log.
-    pub(super) problems: Problems,
+    /// Defects with records. Byte-level defects are stored in the log.
+    pub(super) defects: Defects,
     pub(super) checkpoint: Tally,
     pub(super) tally: Tally,
     pub(super) unapplied: Unapplied,
@@ -55,7 +55,7 @@ impl Learnt {
     /// The initial value, before the first record.
     pub(super) fn nothing(log: &Log, takes: fn(&Reading<'_>) -> bool) -> Self {
         Self {
-            problems: Problems::default(),
+            defects: Defects::default(),
             checkpoint: Tally::default(),
             tally: Tally::default(),
             unapplied: Unapplied::default(),
@@ -73,17 +73,17 @@ impl<'a, O: Observer> Reader<'a, O> {
     pub(super) fn conflict(&mut self, conflict: Conflict) {
         let explained = self.learnt.begins_at.filter(|_| conflict.may_lack_history());
         let (at, applied) = (conflict.record(), conflict.is_applied());
-        let mut problem = conflict.problem(self.log);
+        let mut defect = conflict.defect(self.log);
         if let Some(start) = explained {
             if self.log.folder().is_none() {
                 // The node itself has the files that are missing here.
-                (problem.kafka, problem.rest_loads) = (None, None);
+                (defect.kafka, defect.rest_loads) = (None, None);
             }
-            problem.severity = problem.severity.min(Severity::Warning);
-            problem.summary.push_str(&format!("; it may be older than offset {start}, and that history is missing"));
+            defect.severity = defect.severity.min(Severity::Warning);
+            defect.summary.push_str(&format!("; it may be older than offset {start}, and that history is missing"));
         }
-        self.observer.refused(at, &problem, applied);
-        self.learnt.problems.push(problem);
+        self.observer.refused(at, &defect, applied);
+        self.learnt.defects.push(defect);
     }
 
     /// Creates a reader that resumes from `learnt`.
@@ -109,8 +109,8 @@ impl<'a, O: Observer> Reader<'a, O> {
             self.tally(&batch).add_batch();
             self.observer.batch(&batch);
             replay.begin_batch();
-            if let Some(problem) = batch.without_records() {
-                self.found(problem, replay);
+            if let Some(defect) = batch.without_records() {
+                self.found(defect, replay);
             }
             self.batch = Some(batch);
             return;
@@ -123,16 +123,16 @@ impl<'a, O: Observer> Reader<'a, O> {
             }
             Item::Record(record) => self.data(&batch, &record, replay),
             // The log has already reported the cause.
-            Item::Fault(fault) if fault.what == RecordProblem::NotInflated => {}
+            Item::Fault(fault) if fault.what == RecordDefect::NotInflated => {}
             Item::Fault(fault) => self.found(batch.fault(&fault), replay),
             Item::Batch(_) => {}
         }
     }
 
-    /// Adds a problem, after those of all earlier records.
-    fn found(&mut self, problem: Problem, replay: &mut Replay) {
+    /// Adds a defect, after those of all earlier records.
+    fn found(&mut self, defect: Defect, replay: &mut Replay) {
         replay.catch_up(self);
-        self.learnt.problems.push(problem);
+        self.learnt.defects.push(defect);
     }
 
     fn run(&mut self, batch: &Batch<'_>, run: Run, replay: &mut Replay) {
@@ -189,8 +189,8 @@ impl<'a, O: Observer> Reader<'a, O> {
                     }
                     _ => return,
                 };
-                self.learnt.problems.push(
-                    Problem::new(
+                self.learnt.defects.push(
+                    Defect::new(
                         Code::BadControlRecord,
                         self.place(record),
                         format!("control record of type {kind}, {why}"),
@@ -199,10 +199,10 @@ impl<'a, O: Observer> Reader<'a, O> {
                 );
             }
             Err(fault) => {
-                let problem = Problem::new(Code::BadControlRecord, self.place(record), fault.to_string())
+                let defect = Defect::new(Code::BadControlRecord, self.place(record), fault.to_string())
                     .lost(one(record, in_checkpoint))
                     .kafka("its Raft reader stops here");
-                self.found(problem, replay);
+                self.found(defect, replay);
             }
         }
     }
@@ -246,7 +246,7 @@ impl<'a, O: Observer> Reader<'a, O> {
                     replay.record(at, &reading.record, self);
                 }
                 if let (DecodedRecord::Typed(_), MetadataRecord::AccessControl(_)) = (&meaning, &reading.record) {
-                    self.found(withdrawn_problem(self.place(record)), replay);
+                    self.found(withdrawn_defect(self.place(record)), replay);
                 }
             }
             None => {
@@ -254,12 +254,12 @@ impl<'a, O: Observer> Reader<'a, O> {
                 self.learnt.level_unread |= kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
             }
         }
-        if let Some(mut problem) = meaning.problem(|| self.place(record)) {
+        if let Some(mut defect) = meaning.defect(|| self.place(record)) {
             if meaning.is_missed() {
-                problem = problem.lost(one(record, in_checkpoint));
-                self.observer.unread(at, &problem);
+                defect = defect.lost(one(record, in_checkpoint));
+                self.observer.unread(at, &defect);
             }
-            self.found(problem, replay);
+            self.found(defect, replay);
         }
         if !in_checkpoint {
             replay.reached(reached(batch, offset));
@@ -272,14 +272,14 @@ impl<'a, O: Observer> Reader<'a, O> {
             && version <= highest_version(api_key)
             && self.learnt.ahead.insert((api_key, version, i16::MAX))
         {
-            let mut problem = Problem::new(
+            let mut defect = Defect::new(
                 Code::DraftVersion,
                 place(self.log, at),
                 format!("{} of version {version}, a draft that no release up to 4.4 reads", type_name(api_key)),
             )
             .kafka("a controller of these releases stops at this record, and so does a broker that cannot decode it");
-            problem.rest_loads = Some(true);
-            self.found(problem, replay);
+            defect.rest_loads = Some(true);
+            self.found(defect, replay);
         }
         let Some(level) = self.learnt.level else {
             return;
@@ -290,7 +290,7 @@ impl<'a, O: Observer> Reader<'a, O> {
         let Some(first) = levels::first_to_write(api_key, version) else {
             return;
         };
-        let problem = Problem::new(
+        let defect = Defect::new(
             Code::VersionAheadOfLevel,
             place(self.log, at),
             format!(
@@ -303,28 +303,28 @@ impl<'a, O: Observer> Reader<'a, O> {
         )
         .values(format!("metadata.version {} or later", first.level), level.to_string())
         .kafka("a release that only knows the finalized level cannot read the record");
-        self.found(if version == 0 { problem.severity(Severity::Info) } else { problem }, replay);
+        self.found(if version == 0 { defect.severity(Severity::Info) } else { defect }, replay);
     }
 
     fn place(&self, record: &Record<'_>) -> Place {
         place(self.log, record.reference())
     }
 
-    pub(super) fn closing_problems(&mut self, image: &Image, transactions: &[Transaction]) {
+    pub(super) fn closing_defects(&mut self, image: &Image, transactions: &[Transaction]) {
         // An open transaction is normal if reading stopped before the end of the log.
         let open = transactions.last().filter(|t| t.end == TransactionEnd::Open);
         if let Some(open) = open.filter(|_| !self.log.goes_on()) {
             let name = Quoted(open.name.as_deref().unwrap_or("without a name"));
             let words =
                 format!("transaction {name} is open, with {} pending", counted(open.records, "record", "records"));
-            let problem = Problem::new(Code::OpenTransaction, place(self.log, open.begin), words);
+            let defect = Defect::new(Code::OpenTransaction, place(self.log, open.begin), words);
             let level = image.features().metadata_version().map(|(level, _)| level);
             // Kafka: ActivationRecordsGenerator.recordsForNonEmptyLog.
             let known = level.is_none_or(|level| level >= levels::TRANSACTIONS);
-            self.learnt.problems.push(if known {
-                problem.kafka("the next controller aborts it when it becomes active")
+            self.learnt.defects.push(if known {
+                defect.kafka("the next controller aborts it when it becomes active")
             } else {
-                problem
+                defect
                     .severity(Severity::Error)
                     .kafka("a controller stops when it becomes active: metadata.version is too low for transactions")
             });
@@ -337,10 +337,10 @@ impl<'a, O: Observer> Reader<'a, O> {
             // No release writes these without a metadata.version.
             let is_recent = image.features().others().next().is_some() || !image.cluster().controllers().is_empty();
             let part = [Code::NoFooter, Code::HollowSnapshot];
-            let mut all = self.log.problems().kept().iter();
+            let mut all = self.log.defects().kept().iter();
             let words = if all.any(|f| part.contains(&f.code) && f.place.file.as_ref() == used) {
                 "metadata.version is not recorded in the readable part of the snapshot"
-            } else if self.log.problems().counts().any(|(code, ..)| code == Code::OffsetGap) {
+            } else if self.log.defects().counts().any(|(code, ..)| code == Code::OffsetGap) {
                 "metadata.version is not recorded in the readable part of the log"
             } else if open.is_some() {
                 "metadata.version is not recorded outside the transaction that never ended"
@@ -349,36 +349,28 @@ impl<'a, O: Observer> Reader<'a, O> {
             } else {
                 "metadata.version is not recorded, as in logs that 3.0 to 3.2 wrote"
             };
-            let problem = Problem::new(Code::NoMetadataVersion, Place::default(), words);
-            self.learnt.problems.push(if is_recent {
-                let fix = Fix::new("look for a copy that has the record; going through Kafka 3.9 does not help");
-                problem
-                    .severity(Severity::Error)
-                    .kafka("a controller of 4.x stops on it: unknown metadata version")
-                    .fix(fix)
+            let defect = Defect::new(Code::NoMetadataVersion, Place::default(), words);
+            self.learnt.defects.push(if is_recent {
+                defect.severity(Severity::Error).kafka("a controller of 4.x stops on it: unknown metadata version")
             } else {
-                problem.kafka("3.x assumes 3.0-IV1 (1); a controller of 4.x stops on it: unknown metadata version")
+                defect.kafka("3.x assumes 3.0-IV1 (1); a controller of 4.x stops on it: unknown metadata version")
             });
         }
-        unsupported_by_level::report(self.log, image, &mut self.learnt.problems);
-        directories::shared(self.log, image, &mut self.learnt.problems);
+        unsupported_by_level::report(self.log, image, &mut self.learnt.defects);
+        directories::shared(self.log, image, &mut self.learnt.defects);
         if let Some(set) = image.quorum().voters() {
             let voters: BTreeSet<i32> = set.voters.iter().map(|v| v.id.0).collect();
             for (controller, mark) in image.marked() {
                 if voters.contains(&controller.id) {
                     let id = controller.id;
-                    self.learnt.problems.push(
-                        Problem::new(
+                    self.learnt.defects.push(
+                        Defect::new(
                             Code::MarkedVoter,
                             place(self.log, mark.since),
                             format!("controller {id} is decommissioned but is still a live voter"),
                         )
                         .against(place(self.log, set.record), format!("voters with {id} among them"))
-                        .kafka("a level may be finalized that this voter cannot read")
-                        .step(
-                            "do not raise any feature; restart the controller, so that it registers again, or remove \
-                             it from the quorum with kafka-metadata-quorum.sh",
-                        ),
+                        .kafka("a level may be finalized that this voter cannot read"),
                     );
                 }
             }
@@ -389,14 +381,14 @@ impl<'a, O: Observer> Reader<'a, O> {
 /// Whether damage may hide a record that sets the level. Missing offsets do not count, because Kafka lacks those
 /// records too.
 fn may_hide_level(log: &Log) -> bool {
-    let mut all = log.problems().kept().iter();
-    all.any(|problem| problem.code != Code::OffsetGap && log.hides_records(problem))
+    let mut all = log.defects().kept().iter();
+    all.any(|defect| defect.code != Code::OffsetGap && log.hides_records(defect))
 }
 
 /// The first offset in the files, if earlier records are missing.
 fn begins_at(log: &Log) -> Option<Offset> {
-    let missing = |f: &&Problem| matches!(f.code, Code::HistoryMissing | Code::StateBeforeUnknown);
-    log.problems().kept().iter().find(missing)?.place.offset
+    let missing = |f: &&Defect| matches!(f.code, Code::HistoryMissing | Code::StateBeforeUnknown);
+    log.defects().kept().iter().find(missing)?.place.offset
 }
 
 /// The loss of one record.
@@ -418,23 +410,23 @@ pub(super) fn type_name(api_key: i16) -> &'static str {
     Schemas::builtin().metadata(api_key).map_or("record", |schema| schema.name())
 }
 
-/// Builds the problem for unknown tagged fields. `name` is the record type's name.
-pub fn unknown_tags_problem(place: Place, name: &str, tags: u32) -> Problem {
+/// Builds the defect for unknown tagged fields. `name` is the record type's name.
+pub fn unknown_tags_defect(place: Place, name: &str, tags: u32) -> Defect {
     let tags = counted(tags, "tagged field", "tagged fields");
     let words = format!("{name} with {tags} that no known release writes");
-    Problem::new(Code::UnknownTag, place, words).kafka("ignores them, and drops them from the next snapshot")
+    Defect::new(Code::UnknownTag, place, words).kafka("ignores them, and drops them from the next snapshot")
 }
 
 /// What Kafka does with a record that it cannot decode.
 // Kafka: the Raft client decodes all records, whoever they are for.
 const STOPS_ALL: &str = "no node starts with this record in its log, and a running node stops when it fetches it";
 
-/// Builds the problem for a record that cannot be decoded.
-pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
+/// Builds the defect for a record that cannot be decoded.
+pub fn unread_defect(place: Place, unread: &Unread<'_>) -> Defect {
     let mut kafka = Some(STOPS_ALL);
     let body = |malformed: &Malformed| format!("{malformed}, at byte {} of its value", malformed.at);
-    let mut problem = match unread {
-        Unread::Frame(FrameFault::Preview) => Problem::new(
+    let mut defect = match unread {
+        Unread::Frame(FrameFault::Preview) => Defect::new(
             Code::PreviewFrame,
             place,
             "record of the 2.8 preview format, which Kafka cannot upgrade and no later release reads",
@@ -443,10 +435,10 @@ pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
         Unread::Frame(FrameFault::Malformed(_, Malformed { at: 0, what: Fault::Short { left: 0, .. } })) => {
             // Kafka: RecordsIterator throws before the value is decoded.
             kafka = Some("its Raft reader stops at this record");
-            Problem::new(Code::BadFrame, place, "a record without a value")
+            Defect::new(Code::BadFrame, place, "a record without a value")
         }
-        Unread::Frame(fault) => Problem::new(Code::BadFrame, place, format!("record value: {fault}")),
-        Unread::UnknownType(frame) => Problem::new(
+        Unread::Frame(fault) => Defect::new(Code::BadFrame, place, format!("record value: {fault}")),
+        Unread::UnknownType(frame) => Defect::new(
             Code::UnknownRecordType,
             place,
             format!(
@@ -460,7 +452,7 @@ pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
             // Kafka: AbstractApiMessageSerde; the generated readers check versions of nested structs only.
             let has_parts = has_parts(frame.api_key);
             kafka = Some(STOPS_ALL).filter(|_| has_parts);
-            let problem = Problem::new(
+            let defect = Defect::new(
                 Code::UnknownRecordVersion,
                 place,
                 format!(
@@ -474,13 +466,13 @@ pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
                 format!("version {}", frame.version),
             );
             if has_parts {
-                problem
+                defect
             } else {
-                problem.kafka("reads it as the highest version it knows; a controller stops if that fails")
+                defect.kafka("reads it as the highest version it knows; a controller stops if that fails")
             }
         }
         Unread::Body(frame, malformed) => {
-            let problem = Problem::new(
+            let defect = Defect::new(
                 Code::BadRecord,
                 place,
                 format!("{} of version {}: {}", type_name(frame.api_key), frame.version, body(malformed)),
@@ -489,14 +481,14 @@ pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
                 // Kafka: the generated readers ignore the size of a known tag and read the value by its type.
                 Fault::TagSize { size, used, .. } => {
                     kafka = None;
-                    problem
+                    defect
                         .values(counted(used, "byte", "bytes"), counted(size, "byte", "bytes"))
                         .kafka("ignores this size and uses the field's own type")
                 }
-                _ => problem,
+                _ => defect,
             }
         }
-        Unread::Leftover(frame, _, left) => Problem::new(
+        Unread::Leftover(frame, _, left) => Defect::new(
             Code::LeftoverBytes,
             place,
             format!(
@@ -511,19 +503,19 @@ pub fn unread_problem(place: Place, unread: &Unread<'_>) -> Problem {
         .values("0 bytes left", counted(left.len(), "byte left", "bytes left")),
     };
     if let Some(kafka) = kafka {
-        problem.rest_loads = Some(true);
-        problem = problem.at_start(StartupEffect::FailsReading, kafka);
+        defect.rest_loads = Some(true);
+        defect = defect.at_start(StartupEffect::FailsReading, kafka);
     }
-    problem
+    defect
 }
 
 /// AccessControlRecord is decoded with the schema of 3.3 and 3.4, where it had no effect.
-fn withdrawn_problem(place: Place) -> Problem {
+fn withdrawn_defect(place: Place) -> Defect {
     let was = retired_records::withdrawn(6).unwrap_or_default();
-    let mut problem = Problem::new(Code::UnknownRecordType, place, format!("record of type 6 version 0: {was}"))
+    let mut defect = Defect::new(Code::UnknownRecordType, place, format!("record of type 6 version 0: {was}"))
         .kafka("up to 3.4 it has no effect; a controller of 3.5 and later stops at this record");
-    problem.rest_loads = Some(true);
-    problem
+    defect.rest_loads = Some(true);
+    defect
 }
 
 /// Whether a record type has an untagged list of structs.

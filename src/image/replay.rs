@@ -190,7 +190,7 @@ impl Replay {
         }
     }
 
-    /// Applies the deferred changes. Call this before accessing topics or reporting a problem, so that the deferral is
+    /// Applies the deferred changes. Call this before accessing topics or reporting a defect, so that the deferral is
     /// not observable.
     pub(super) fn catch_up(&mut self, reader: &mut Reader<'_, impl Observer>) {
         if self.waiting.is_empty() {

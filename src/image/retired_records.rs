@@ -1,4 +1,4 @@
-//! Describes records from older, unsupported releases for use in problems. They are never applied.
+//! Describes records from older, unsupported releases for use in defects. They are never applied.
 
 use crate::bytes::Cursor;
 use crate::record::{FeatureLevelRecord, Frame, Text};

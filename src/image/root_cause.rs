@@ -1,38 +1,38 @@
-//! Refines problems once reading is complete: which are caused by earlier damage, which Kafka would never reach at
+//! Refines defects once reading is complete: which are caused by earlier damage, which Kafka would never reach at
 //! startup, and whether the rest of the log would load without a record.
 
 use super::{DecodedRecord, Image};
 use crate::error::Place;
 use crate::ids::{Offset, Position, Uuid};
 use crate::log::{Batch, FileKind, Log, Record, Trust};
-use crate::problem::{Code, Lost, Problem, Problems, Severity};
+use crate::problem::{Code, Defect, Defects, Lost, Severity};
 use crate::record::{self, MetadataRecord};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Finalizes the problems of one pass.
-pub(super) fn settle(problems: &mut Problems, image: &Image) {
+/// Finalizes the defects of one pass.
+pub(super) fn settle(defects: &mut Defects, image: &Image) {
     let log = image.log();
-    removed(problems, log);
-    explain(problems, log);
-    cut_off(problems, log);
-    rest(problems, image);
+    removed(defects, log);
+    explain(defects, log);
+    cut_off(defects, log);
+    rest(defects, image);
 }
 
 /// For records that refer to a deleted topic, adds the topic's name and the record that removed it.
-fn removed(problems: &mut Problems, log: &Log) {
-    let topic = |problem: &Problem| {
-        if problem.code != Code::UnknownTopic || problem.other.is_some() {
+fn removed(defects: &mut Defects, log: &Log) {
+    let topic = |defect: &Defect| {
+        if defect.code != Code::UnknownTopic || defect.other.is_some() {
             return None;
         }
-        let record = record_at(log, &problem.place)?;
+        let record = record_at(log, &defect.place)?;
         match needed(Fault::Topic, &record)? {
             Key::Topic(id) => Some(id),
             _ => None,
         }
     };
-    let wanted: BTreeSet<Uuid> = problems.kept().iter().filter_map(topic).collect();
+    let wanted: BTreeSet<Uuid> = defects.kept().iter().filter_map(topic).collect();
     if wanted.is_empty() {
         return;
     }
@@ -59,20 +59,20 @@ fn removed(problems: &mut Problems, log: &Log) {
             }
         }
     }
-    problems.edit(|problem| {
-        let Some(id) = topic(problem) else { return };
+    defects.edit(|defect| {
+        let Some(id) = topic(defect) else { return };
         let Some((place, offset)) = gone.get(&id) else {
             return;
         };
-        if problem.place.offset.is_none_or(|own| own <= *offset) {
+        if defect.place.offset.is_none_or(|own| own <= *offset) {
             return;
         }
         let name = match names.get(&id) {
             Some(name) => format!("topic {name:?}"),
             None => "the topic".to_owned(),
         };
-        problem.summary.push_str(&format!(": {name} was removed at offset {offset}"));
-        problem.other = Some((place.clone(), format!("{name} is removed")));
+        defect.summary.push_str(&format!(": {name} was removed at offset {offset}"));
+        defect.other = Some((place.clone(), format!("{name} is removed")));
     });
 }
 
@@ -89,14 +89,14 @@ fn is_checkpoint(log: &Log, at: At) -> bool {
     log.files().get(at.0).is_some_and(|file| file.kind().is_checkpoint())
 }
 
-/// Flags problems that Kafka never reaches, because it truncates the log or stops loading the snapshot earlier.
-fn cut_off(problems: &mut Problems, log: &Log) {
-    if let Some(stop) = stopped_loading(problems, log) {
-        problems.edit(|problem| {
-            let here = at(log, &problem.place);
-            if here.is_some_and(|here| !is_checkpoint(log, here)) && problem.rest_loads.is_some() {
-                problem.kafka = Some(format!("never reaches it: it stops loading the snapshot earlier, at {stop}"));
-                problem.rest_loads = None;
+/// Flags defects that Kafka never reaches, because it truncates the log or stops loading the snapshot earlier.
+fn cut_off(defects: &mut Defects, log: &Log) {
+    if let Some(stop) = stopped_loading(defects, log) {
+        defects.edit(|defect| {
+            let here = at(log, &defect.place);
+            if here.is_some_and(|here| !is_checkpoint(log, here)) && defect.rest_loads.is_some() {
+                defect.kafka = Some(format!("never reaches it: it stops loading the snapshot earlier, at {stop}"));
+                defect.rest_loads = None;
             }
         });
     }
@@ -105,8 +105,8 @@ fn cut_off(problems: &mut Problems, log: &Log) {
     // The truncated file may not be among the log's segments, so fall back to the next one.
     let next = log.segments().iter().find(|segment| Some(segment.path()) > cut.place.file.as_ref());
     let next = next.and_then(|segment| at(log, &Place::file(Arc::clone(segment.path()))));
-    problems.edit(|problem| {
-        let Some(here) = at(log, &problem.place) else {
+    defects.edit(|defect| {
+        let Some(here) = at(log, &defect.place) else {
             return;
         };
         let behind = match from {
@@ -114,20 +114,20 @@ fn cut_off(problems: &mut Problems, log: &Log) {
             None => next.is_some_and(|next| here >= next),
         };
         if behind && !is_checkpoint(log, here) {
-            problem.kafka = Some(format!("never reaches it: it truncates the log earlier, at {}", short(&cut.place)));
-            problem.rest_loads = None;
+            defect.kafka = Some(format!("never reaches it: it truncates the log earlier, at {}", short(&cut.place)));
+            defect.rest_loads = None;
         }
     });
 }
 
 /// Where Kafka stops loading the snapshot that the state is based on.
-fn stopped_loading(problems: &Problems, log: &Log) -> Option<Place> {
+fn stopped_loading(defects: &Defects, log: &Log) -> Option<Place> {
     let path = log.checkpoint()?.path();
-    let stops = |f: &&Problem| {
+    let stops = |f: &&Defect| {
         let code = matches!(f.code, Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic);
         code && f.place.file.as_ref() == Some(path)
     };
-    problems.kept().iter().find(stops).map(|f| short(&f.place))
+    defects.kept().iter().find(stops).map(|f| short(&f.place))
 }
 
 /// Shortens a location's path to the file name.
@@ -137,21 +137,21 @@ fn short(place: &Place) -> Place {
 }
 
 /// For each record that stops a controller, determines whether everything after it loads.
-fn rest(problems: &mut Problems, image: &Image) {
-    // Problems that were only counted come after the kept ones.
-    let mut later = problems.counts().any(|(code, _, count)| count > Problems::KEPT && stops(code));
+fn rest(defects: &mut Defects, image: &Image) {
+    // Defects that were only counted come after the kept ones.
+    let mut later = defects.counts().any(|(code, _, count)| count > Defects::KEPT && stops(code));
     let log = image.log();
-    let stops: Vec<bool> = problems.kept().iter().map(|problem| problem.rest_loads.is_some()).collect();
+    let stops: Vec<bool> = defects.kept().iter().map(|defect| defect.rest_loads.is_some()).collect();
     let mut loads = Vec::with_capacity(stops.len());
-    for (problem, stops) in problems.kept().iter().zip(&stops).rev() {
-        loads.push(!later && !carries_more(problem, image, log));
+    for (defect, stops) in defects.kept().iter().zip(&stops).rev() {
+        loads.push(!later && !carries_more(defect, image, log));
         later |= stops;
     }
     let mut loads = loads.into_iter().rev();
-    problems.edit(|problem| {
+    defects.edit(|defect| {
         let loads = loads.next();
-        if problem.rest_loads.is_some() {
-            problem.rest_loads = loads;
+        if defect.rest_loads.is_some() {
+            defect.rest_loads = loads;
         }
     });
 }
@@ -162,11 +162,11 @@ fn stops(code: Code) -> bool {
 }
 
 /// Whether later records depend on this rejected one, as when the second topic with a name has partitions.
-fn carries_more(problem: &Problem, image: &Image, log: &Log) -> bool {
-    if problem.code != Code::DuplicateTopicName {
+fn carries_more(defect: &Defect, image: &Image, log: &Log) -> bool {
+    if defect.code != Code::DuplicateTopicName {
         return false;
     }
-    let Some(MetadataRecord::Topic(topic)) = record_at(log, &problem.place) else {
+    let Some(MetadataRecord::Topic(topic)) = record_at(log, &defect.place) else {
         return false;
     };
     // If the topic no longer exists, the record that removed it depends on this one too.
@@ -266,34 +266,34 @@ struct Hole {
     api_key: Option<i16>,
 }
 
-/// The maximum number of problems to explain, which bounds the time spent on hostile input.
+/// The maximum number of defects to explain, which bounds the time spent on hostile input.
 const EXPLAINED: usize = 1000;
 
 /// Links records that cannot be applied to the damage that caused the failure.
-fn explain(problems: &mut Problems, log: &Log) {
-    let conflicts = |f: &Problem| Fault::of(f.code).is_some() && f.rest_loads.is_some();
-    if !problems.kept().iter().any(conflicts) {
+fn explain(defects: &mut Defects, log: &Log) {
+    let conflicts = |f: &Defect| Fault::of(f.code).is_some() && f.rest_loads.is_some();
+    if !defects.kept().iter().any(conflicts) {
         return;
     }
-    let mut holes: Vec<Hole> = problems.kept().iter().filter_map(|f| hole(f, log)).collect();
+    let mut holes: Vec<Hole> = defects.kept().iter().filter_map(|f| hole(f, log)).collect();
     if holes.is_empty() {
         return;
     }
     holes.sort_by_key(|hole| hole.at);
     let untrusted = untrusted(log);
     let mut left = EXPLAINED;
-    problems.edit(|problem| {
-        let Some(fault) = Fault::of(problem.code).filter(|_| problem.rest_loads.is_some()) else {
+    defects.edit(|defect| {
+        let Some(fault) = Fault::of(defect.code).filter(|_| defect.rest_loads.is_some()) else {
             return;
         };
-        let Some(here) = at(log, &problem.place) else {
+        let Some(here) = at(log, &defect.place) else {
             return;
         };
         let Some(less) = left.checked_sub(1) else {
             return;
         };
         left = less;
-        let exact = record_at(log, &problem.place)
+        let exact = record_at(log, &defect.place)
             .and_then(|record| needed(fault, &record))
             .and_then(|key| untrusted.get(&key))
             .filter(|found| found.0 < here);
@@ -309,16 +309,16 @@ fn explain(problems: &mut Problems, log: &Log) {
             }
         };
         if because.is_some() {
-            problem.because = because;
-            problem.severity = problem.severity.min(Severity::Warning);
+            defect.because = because;
+            defect.severity = defect.severity.min(Severity::Warning);
         }
     });
 }
 
-/// Describes the records that a problem removes from the state, if any.
-fn hole(problem: &Problem, log: &Log) -> Option<Hole> {
+/// Describes the records that a defect removes from the state, if any.
+fn hole(defect: &Defect, log: &Log) -> Option<Hole> {
     let whole = matches!(
-        problem.code,
+        defect.code,
         Code::CrcMismatch
             | Code::UnsupportedMagic
             | Code::BadCompression
@@ -332,10 +332,10 @@ fn hole(problem: &Problem, log: &Log) -> Option<Hole> {
             | Code::StateBeforeUnknown
     );
     // Records beyond the header's count are skipped. If there are too few, nothing is lost.
-    let counted = problem.code == Code::RecordCountMismatch && problem.lost.is_some();
+    let counted = defect.code == Code::RecordCountMismatch && defect.lost.is_some();
     // A record decoded with an assumed layout is not lost.
-    let one = problem.code.is_unread_record() && problem.lost.is_some();
-    let applied = problem.code == Code::CrcMismatch && log.trust() == Trust::Untrusted;
+    let one = defect.code.is_unread_record() && defect.lost.is_some();
+    let applied = defect.code == Code::CrcMismatch && log.trust() == Trust::Untrusted;
     if applied {
         return None;
     }
@@ -343,19 +343,19 @@ fn hole(problem: &Problem, log: &Log) -> Option<Hole> {
         return None;
     }
     let api_key = if one {
-        let value = framed_at(log, &problem.place)?.value()?;
+        let value = framed_at(log, &defect.place)?.value()?;
         record::Frame::parse(value).ok().map(|frame| frame.api_key)
     } else {
         None
     };
-    let words = match (one, &problem.lost) {
+    let words = match (one, &defect.lost) {
         (true, _) => "it may depend on this record, which could not be decoded".to_owned(),
         (false, Some(Lost { offsets: Some((first, last)), .. })) => {
             format!("it may depend on the records skipped here, {}", offsets(*first, *last))
         }
         _ => "it may depend on the records skipped here".to_owned(),
     };
-    Some(Hole { at: at(log, &problem.place)?, place: problem.place.clone(), words, api_key })
+    Some(Hole { at: at(log, &defect.place)?, place: defect.place.clone(), words, api_key })
 }
 
 /// The objects that skipped batches would create, each with the location where it first appears.
@@ -380,7 +380,7 @@ fn untrusted(log: &Log) -> BTreeMap<Key, (At, Place, &'static str)> {
     found
 }
 
-/// The undecoded record that a problem names.
+/// The undecoded record that a defect names.
 fn framed_at<'a>(log: &'a Log, place: &Place) -> Option<Record<'a>> {
     let path = place.file.as_ref()?;
     let file = log.files().iter().find(|f| f.path() == path)?;

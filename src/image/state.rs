@@ -1,4 +1,4 @@
-//! The result of one pass over a log: the image, record counts and problems.
+//! The result of one pass over a log: the image, record counts and defects.
 
 use super::observer::{Changes, Hears, NoObserver, Observer, OneByOne};
 use super::reader::{Learnt, Reader};
@@ -8,7 +8,7 @@ use super::unapplied::Unapplied;
 use super::{Change, Image, Progress, Provenance};
 use super::{parallel, root_cause};
 use crate::log::Log;
-use crate::problem::{Code, Problems};
+use crate::problem::{Code, Defects, Problem, Problems};
 use crate::record::Reading;
 use crate::source::RecordRef;
 use std::ops::Range;
@@ -19,7 +19,8 @@ use std::sync::Arc;
 pub struct State {
     image: Image,
     transactions: Vec<Transaction>,
-    problems: Problems,
+    defects: Defects,
+    diagnosed: Vec<Problem>,
     checkpoint: Tally,
     log: Tally,
     unapplied: Unapplied,
@@ -31,7 +32,7 @@ impl State {
         Self::read_with(log, NoObserver, |_| true)
     }
 
-    /// Reads a log, applying only the records that `takes` accepts. Partitions bypass the filter. Problems are reported
+    /// Reads a log, applying only the records that `takes` accepts. Partitions bypass the filter. Defects are reported
     /// as in [`State::read`].
     pub fn read_taking(log: Arc<Log>, takes: fn(&Reading<'_>) -> bool) -> Self {
         Self::read_with(log, NoObserver, takes)
@@ -62,19 +63,25 @@ impl State {
         self.transactions.last().filter(|t| t.end == TransactionEnd::Open)
     }
 
-    /// All problems: damage, and records that could not be decoded or applied.
-    pub fn problems(&self) -> &Problems {
-        &self.problems
+    /// All defects: damage, and records that could not be decoded or applied.
+    pub fn defects(&self) -> &Defects {
+        &self.defects
     }
 
-    /// Adds the problems from another pass over the same files.
-    pub fn add_problems(&mut self, problems: Problems) {
-        self.problems.extend(problems);
+    /// Adds the defects from another pass over the same files.
+    pub fn add_defects(&mut self, defects: Defects) {
+        self.defects.extend(defects);
     }
 
-    /// The same state with other problems, such as those of a diagnosis, for views that list them.
-    pub fn with_problems(&self, problems: Problems) -> Self {
-        Self { problems, ..self.clone() }
+    /// The same state with the problems of a diagnosis in place of its defects, for views that list them.
+    pub fn with_problems(&self, problems: &Problems) -> Self {
+        let defects = problems.kept().iter().map(|problem| problem.defect.clone()).collect();
+        Self { defects, diagnosed: problems.kept().into(), ..self.clone() }
+    }
+
+    /// What [`Self::with_problems`] supplied, in the order of [`Self::defects`]. Otherwise empty.
+    pub fn diagnosed(&self) -> &[Problem] {
+        &self.diagnosed
     }
 
     /// Records from a newer Kafka that could not be applied. If there are any, the state is incomplete.
@@ -210,19 +217,19 @@ impl<'a, O: Observer> Pass<'a, O> {
     /// Returns the resulting state and the observer.
     pub fn finish_with(mut self) -> (State, O) {
         let (image, transactions) = self.replay.finish();
-        self.reader.closing_problems(&image, &transactions);
-        let Learnt { problems: read, checkpoint, tally, mut unapplied, .. } = self.reader.learnt;
-        let mut problems = self.log.problems().clone();
-        problems.extend(read);
-        root_cause::settle(&mut problems, &image);
+        self.reader.closing_defects(&image, &transactions);
+        let Learnt { defects: read, checkpoint, tally, mut unapplied, .. } = self.reader.learnt;
+        let mut defects = self.log.defects().clone();
+        defects.extend(read);
+        root_cause::settle(&mut defects, &image);
         // Confluent Server writes records that Kafka does not know.
         if image.features().confluent().is_some() {
             unapplied = Unapplied::default();
-            problems.make_remarks(&[Code::UnknownRecordType, Code::UnknownRecordVersion]);
+            defects.make_remarks(&[Code::UnknownRecordType, Code::UnknownRecordVersion]);
             // It keeps its level in confluent.metadata.version.
-            problems.retain_codes(|code| !matches!(code, Code::UnsupportedLevel | Code::NoMetadataVersion));
+            defects.retain_codes(|code| !matches!(code, Code::UnsupportedLevel | Code::NoMetadataVersion));
         }
-        let state = State { image, transactions, problems, checkpoint, log: tally, unapplied };
+        let state = State { image, transactions, defects, diagnosed: Vec::new(), checkpoint, log: tally, unapplied };
         (state, self.reader.observer)
     }
 }

@@ -5,14 +5,14 @@ use super::partition::Directories;
 use super::{Image, Partition};
 use crate::kafka::levels::{self, LevelText};
 use crate::log::Log;
-use crate::problem::{Code, Problem, Problems};
+use crate::problem::{Code, Defect, Defects};
 use crate::record::Frame;
 use crate::source::RecordRef;
 
 /// Reports the kinds of objects that the level cannot represent, with one example record.
 // Kafka: MetadataLoader.initializeNewPublishers writes the image again at its level before publishing it, and
 // ImageWriterOptions throws if metadata would be lost.
-pub(super) fn report(log: &Log, image: &Image, problems: &mut Problems) {
+pub(super) fn report(log: &Log, image: &Image, defects: &mut Defects) {
     let Some((level, set)) = image.features().metadata_version() else {
         return;
     };
@@ -27,16 +27,12 @@ pub(super) fn report(log: &Log, image: &Image, problems: &mut Problems) {
         _ => kinds.concat(),
     };
     let words = format!("the state has {kinds}, which metadata.version {} cannot express", LevelText(level));
-    problems.push(
-        Problem::new(Code::UnwritableState, place(log, set), words)
+    defects.push(
+        Defect::new(Code::UnwritableState, place(log, set), words)
             .against(place(log, first), "the first such record")
             .kafka(
                 "no controller starts: it rewrites the state at that level while loading, and fails because metadata \
                  would be lost",
-            )
-            .step(
-                "look for an older copy, and check it before you start from it; no Kafka tool can change the level \
-                 while no controller runs",
             ),
     );
 }

@@ -6,7 +6,7 @@ use super::table::Entry;
 use super::{BatchHeader, FileKind};
 use crate::error::Place;
 use crate::ids::{Epoch, Offset, Position};
-use crate::problem::{Code, Lost, Problem, Problems, Severity, StartupEffect};
+use crate::problem::{Circumstance, Code, Defect, Defects, Lost, Severity, StartupEffect};
 use crate::source::{BufferId, Source};
 use crate::text::Rfc3339;
 use std::path::Path;
@@ -53,14 +53,14 @@ impl Opened {
     }
 }
 
-/// Reports problems within a snapshot.
-pub(crate) fn check_checkpoint(file: &Opened, problems: &mut Problems) {
+/// Reports defects within a snapshot.
+pub(crate) fn check_checkpoint(file: &Opened, defects: &mut Defects) {
     let place = Place::file(Arc::clone(&file.path));
     // A missing or untrusted first batch is reported separately.
     let first = file.scan.entries.first();
     if file.ends.header.is_none() && first.is_some_and(Entry::is_trusted) {
-        problems.push(
-            Problem::new(Code::NoHeader, place.clone().at(Position(0)), "the snapshot does not begin with its header")
+        defects.push(
+            Defect::new(Code::NoHeader, place.clone().at(Position(0)), "the snapshot does not begin with its header")
                 .kafka(file.loading()),
         );
     }
@@ -70,8 +70,8 @@ pub(crate) fn check_checkpoint(file: &Opened, problems: &mut Problems) {
     let hollow = file.is_complete() && begun && sound && !file.has_data();
     // The footer is the last record, so it also counts as missing when the tail is unreadable.
     if !file.ends.footer {
-        problems.push(
-            Problem::new(
+        defects.push(
+            Defect::new(
                 Code::NoFooter,
                 place.at(file.scan.read_to),
                 format!("{}: it was not finished, or the copy is truncated", file.unfinished()),
@@ -79,21 +79,21 @@ pub(crate) fn check_checkpoint(file: &Opened, problems: &mut Problems) {
             .kafka(file.loading()),
         );
     }
-    by_name(file, problems);
-    let mut own = Problems::default();
+    by_name(file, defects);
+    let mut own = Defects::default();
     follow(std::slice::from_ref(file), &mut own);
-    own.edit(|problem| in_checkpoint(problem, file.ends.quiet));
+    own.edit(|defect| in_checkpoint(defect, file.ends.quiet));
     if hollow {
-        // This replaces the missing-offsets problem, which has the same cause.
+        // This replaces the missing-offsets defect, which has the same cause.
         let gap = own.kept().iter().find(|f| f.code == Code::OffsetGap);
         let words = "the snapshot has a header and a footer, but no data between them";
-        let mut problem = Problem::new(Code::HollowSnapshot, Place::file(Arc::clone(&file.path)), words)
+        let mut defect = Defect::new(Code::HollowSnapshot, Place::file(Arc::clone(&file.path)), words)
             .kafka("silently loads it as an empty state");
-        problem.lost = gap.and_then(|gap| gap.lost.clone());
-        problems.push(problem);
+        defect.lost = gap.and_then(|gap| gap.lost.clone());
+        defects.push(defect);
         return;
     }
-    problems.extend(own);
+    defects.extend(own);
 }
 
 impl Opened {
@@ -124,12 +124,12 @@ impl Opened {
 
 /// Checks that the batches start at offset 0 and have the epoch in the file name.
 // Kafka: RecordsSnapshotWriter gives every batch the epoch of the id, and counts offsets from 0.
-fn by_name(file: &Opened, problems: &mut Problems) {
+fn by_name(file: &Opened, defects: &mut Defects) {
     if let Some(first) = file.scan.entries.first().filter(|e| e.base_offset.0 != 0) {
         let base = first.base_offset;
         let words = format!("the snapshot's first batch has offset {base} instead of 0");
-        problems.push(
-            Problem::new(Code::SnapshotMismatch, file.place(first), words)
+        defects.push(
+            Defect::new(Code::SnapshotMismatch, file.place(first), words)
                 .values("0", base.0.to_string())
                 .kafka("does not look at offsets in a snapshot"),
         );
@@ -146,20 +146,20 @@ fn by_name(file: &Opened, problems: &mut Problems) {
         if more > 0 {
             words.push_str(&format!(", and {more} more like it"));
         }
-        problems.push(
-            Problem::new(Code::SnapshotMismatch, file.place(first), words)
+        defects.push(
+            Defect::new(Code::SnapshotMismatch, file.place(first), words)
                 .values(named.0.to_string(), epoch.0.to_string())
                 .kafka("uses only the file name"),
         );
     }
 }
 
-/// Adjusts a problem for a snapshot, which Kafka never truncates: loading fails or ends at the damage.
+/// Adjusts a defect for a snapshot, which Kafka never truncates: loading fails or ends at the damage.
 // Kafka: RecordsIterator and FileLogInputStream.
-fn in_checkpoint(problem: &mut Problem, quiet: bool) {
-    let ends_it = problem.code == Code::CutBatch || quiet && matches!(problem.code, Code::ZeroTail | Code::NotABatch);
-    problem.effect = ends_it.then_some(StartupEffect::LoadsPartialSnapshot);
-    let does = match problem.code {
+fn in_checkpoint(defect: &mut Defect, quiet: bool) {
+    let ends_it = defect.code == Code::CutBatch || quiet && matches!(defect.code, Code::ZeroTail | Code::NotABatch);
+    defect.effect = ends_it.then_some(StartupEffect::LoadsPartialSnapshot);
+    let does = match defect.code {
         _ if ends_it => "silently treats this as the end of the snapshot",
         Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic => {
             "stops here when it loads the snapshot"
@@ -167,14 +167,14 @@ fn in_checkpoint(problem: &mut Problem, quiet: bool) {
         Code::OffsetGap | Code::OffsetOverlap | Code::EpochFalls => "does not look at offsets and epochs in a snapshot",
         _ => return,
     };
-    problem.kafka = Some(does.to_owned());
+    defect.kafka = Some(does.to_owned());
     // A snapshot that ends early loses state.
-    problem.severity = Severity::Error;
+    defect.severity = Severity::Error;
 }
 
 /// Checks that the segments are contiguous and match their names.
-pub(crate) fn check_segments(segments: &[Opened], problems: &mut Problems) {
-    let misnumbered = follow(segments, problems);
+pub(crate) fn check_segments(segments: &[Opened], defects: &mut Defects) {
+    let misnumbered = follow(segments, defects);
     for file in segments {
         let FileKind::Segment { base } = file.kind else {
             continue;
@@ -185,16 +185,16 @@ pub(crate) fn check_segments(segments: &[Opened], problems: &mut Problems) {
         {
             let begins = first.base_offset;
             let words = format!("the segment is named {base} but begins at offset {begins}");
-            let problem = Problem::new(Code::NameMismatch, file.place(first), words)
+            let defect = Defect::new(Code::NameMismatch, file.place(first), words)
                 .values(base.0.to_string(), begins.0.to_string());
-            problems.push(if file.kind.can_hold(first.next_offset().plus(-1)) {
-                problem.kafka("opens the log without an error, and uses the name")
+            defects.push(if file.kind.can_hold(first.next_offset().plus(-1)) {
+                defect.kafka("opens the log without an error, and uses the name")
             } else {
                 // Kafka: LogLoader.splitOverflowedSegment, which metadata logs do not allow.
                 let kind = FileKind::Segment { base: begins };
                 let is_taken = segments.iter().any(|other| other.kind == kind);
-                let problem = problem.at_start(StartupEffect::Refuses, TOO_FAR);
-                if is_taken { problem } else { problem.misnamed(&file.path, &super::writer::segment_name(begins)) }
+                let defect = defect.at_start(StartupEffect::Refuses, TOO_FAR);
+                if is_taken { defect } else { defect.misnamed(&file.path, &super::writer::segment_name(begins)) }
             });
         }
     }
@@ -202,7 +202,7 @@ pub(crate) fn check_segments(segments: &[Opened], problems: &mut Problems) {
 
 /// Reports a trailing empty segment whose name disagrees with the records. Kafka takes the log end from that name.
 // Kafka: LocalLog.logEndOffset is that of the newest segment.
-fn ended_by_name(checkpoint: Option<Offset>, segments: &[Opened], problems: &mut Problems) {
+fn ended_by_name(checkpoint: Option<Offset>, segments: &[Opened], defects: &mut Defects) {
     let Some((last, entry)) = segments.iter().rev().find_map(|file| Some((file, file.scan.entries.last()?))) else {
         return;
     };
@@ -223,13 +223,13 @@ fn ended_by_name(checkpoint: Option<Offset>, segments: &[Opened], problems: &mut
         bytes: None,
     };
     let known = checkpoint.map_or(end, |checkpoint| checkpoint.max(end));
-    let problem = if base > known {
+    let defect = if base > known {
         let to = base.plus(-1);
         let words = format!(
             "records are missing (offsets {known} to {to}): {name} is empty, but its name says that the log continues \
              at {base}"
         );
-        Problem::new(Code::OffsetGap, place, words)
+        Defect::new(Code::OffsetGap, place, words)
             .lost(records(known, base))
             .at_start(StartupEffect::Hangs, "opens the log, then hangs waiting for the missing records")
     } else if base < end && checkpoint.is_none_or(|checkpoint| checkpoint < end) {
@@ -237,20 +237,20 @@ fn ended_by_name(checkpoint: Option<Offset>, segments: &[Opened], problems: &mut
             "{name} is empty and its name says that the log ends at {base}, but there are records up to {}",
             end.plus(-1)
         );
-        Problem::new(Code::OffsetOverlap, place, words)
+        Defect::new(Code::OffsetOverlap, place, words)
             .against(last.place(entry), "last batch of the log")
             .kafka(format!("reuses the offsets from {base} for new records"))
     } else {
         return;
     };
     // A zero tail in the same file would be a duplicate report.
-    problems.retain(|other| other.code != Code::ZeroTail || other.place.file != problem.place.file);
-    problems.push(problem);
+    defects.retain(|other| other.code != Code::ZeroTail || other.place.file != defect.place.file);
+    defects.push(defect);
 }
 
 /// Checks that the snapshot and the log fit together, and returns the first log offset to apply. `folder` is true if a
 /// whole directory was read, so that absent records are really missing.
-pub(crate) fn join(checkpoint: Option<&Opened>, segments: &[Opened], folder: bool, problems: &mut Problems) -> Offset {
+pub(crate) fn join(checkpoint: Option<&Opened>, segments: &[Opened], folder: bool, defects: &mut Defects) -> Offset {
     let first = segments.first();
     let start = first.map(|file| match (file.kind, file.scan.entries.first()) {
         (FileKind::Segment { base }, _) => base,
@@ -259,10 +259,10 @@ pub(crate) fn join(checkpoint: Option<&Opened>, segments: &[Opened], folder: boo
     });
     let end = checkpoint.map(|file| file.kind.end().unwrap_or(Offset(0)));
     if folder {
-        ended_by_name(end, segments, problems);
+        ended_by_name(end, segments, defects);
     }
     if let (Some(file), Some(start)) = (first, start.filter(|s| s.0 > 0)) {
-        history(file, start, checkpoint, folder, problems);
+        history(file, start, checkpoint, folder, defects);
     }
     let Some((file, end)) = checkpoint.zip(end) else {
         return start.unwrap_or(Offset(0));
@@ -294,25 +294,21 @@ pub(crate) fn join(checkpoint: Option<&Opened>, segments: &[Opened], folder: boo
         if !gone.is_empty() {
             summary.push_str(&format!("; offsets {end} to {} of the log are not in the state", log_end.plus(-1)));
         }
-        let mut problem = Problem::new(Code::SnapshotAhead, Place::file(Arc::clone(&file.path)), summary)
+        let mut defect = Defect::new(Code::SnapshotAhead, Place::file(Arc::clone(&file.path)), summary)
             .against(last_file.place(last), "last batch of the log")
             .kafka(format!("drops the whole log at start and begins a new segment at {end}"));
         // This is briefly normal on a follower that has just fetched a snapshot.
         if !gone.is_empty() {
-            problem = problem
+            defect = defect
                 .severity(Severity::Warning)
                 .lost(Lost {
                     records: u64::try_from(log_end.0.saturating_sub(end.0)).ok(),
                     offsets: Some((end, log_end.plus(-1))),
                     bytes: None,
                 })
-                .step(format!(
-                    "look at them with --at {}; unless the node has just fetched this snapshot from the leader, \
-                     move it away before the node starts",
-                    log_end.plus(-1)
-                ));
+                .circumstance(Circumstance::DropsRecords);
         }
-        problems.push(problem);
+        defects.push(defect);
         return end.max(log_end);
     }
     if !file.kind.is_format_time() && end > log_end {
@@ -320,8 +316,8 @@ pub(crate) fn join(checkpoint: Option<&Opened>, segments: &[Opened], folder: boo
             "the snapshot (end {end}, epoch {epoch}) goes further than the log (end {log_end}, epoch {newest}), which \
              has a later epoch: they have diverged"
         );
-        problems.push(
-            Problem::new(Code::SnapshotMismatch, Place::file(Arc::clone(&file.path)), words)
+        defects.push(
+            Defect::new(Code::SnapshotMismatch, Place::file(Arc::clone(&file.path)), words)
                 .against(last_file.place(last), "last batch of the log")
                 .at_start(
                     StartupEffect::FailsAfterLoading,
@@ -339,8 +335,8 @@ pub(crate) fn join(checkpoint: Option<&Opened>, segments: &[Opened], folder: boo
             entry.base_offset,
             entry.next_offset().plus(-1)
         );
-        problems.push(
-            Problem::new(Code::SnapshotInsideBatch, file.place(entry), summary)
+        defects.push(
+            Defect::new(Code::SnapshotInsideBatch, file.place(entry), summary)
                 .kafka("replays whole batches, so it applies the first records twice"),
         );
     }
@@ -348,7 +344,7 @@ pub(crate) fn join(checkpoint: Option<&Opened>, segments: &[Opened], folder: boo
 }
 
 /// Reports a snapshot that ends past the log but has an older timestamp, which suggests that it was renamed.
-pub(crate) fn misdated(checkpoint: &Opened, segments: &[Opened], source: &Source, problems: &mut Problems) {
+pub(crate) fn misdated(checkpoint: &Opened, segments: &[Opened], source: &Source, defects: &mut Defects) {
     let end = checkpoint.kind.end();
     let contained = checkpoint.ends.header.filter(|time| time.0 > 0);
     let (Some(end), Some(contained)) = (end, contained) else {
@@ -384,21 +380,18 @@ pub(crate) fn misdated(checkpoint: &Opened, segments: &[Opened], source: &Source
         last.last_offset(),
         Rfc3339(last.max_timestamp),
     );
-    problems.push(
-        Problem::new(Code::SnapshotMismatch, Place::file(Arc::clone(&checkpoint.path)), summary)
+    defects.push(
+        Defect::new(Code::SnapshotMismatch, Place::file(Arc::clone(&checkpoint.path)), summary)
             .severity(Severity::Warning)
             .against(file.place(entry), "last batch of the log")
             .lost(Lost { records: None, offsets: Some((first, last.last_offset())), bytes: None })
             .kafka("uses the name, and drops the whole log at start")
-            .step(
-                "unless the clocks of the controllers differ by that much, it was renamed: move it away before the \
-                 node starts",
-            ),
+            .circumstance(Circumstance::RenamedSnapshot),
     );
 }
 
 /// Reports missing history for a log that starts after offset 0.
-fn history(file: &Opened, start: Offset, checkpoint: Option<&Opened>, folder: bool, problems: &mut Problems) {
+fn history(file: &Opened, start: Offset, checkpoint: Option<&Opened>, folder: bool, defects: &mut Defects) {
     let place = Place::file(Arc::clone(&file.path)).at(Position(0)).offset(start);
     let lost = |from: Offset| Lost {
         records: u64::try_from(start.0.saturating_sub(from.0)).ok(),
@@ -406,29 +399,29 @@ fn history(file: &Opened, start: Offset, checkpoint: Option<&Opened>, folder: bo
         bytes: None,
     };
     let covered = checkpoint.and_then(|c| c.kind.end()).filter(|end| end.0 > 0);
-    let problem = match covered {
+    let defect = match covered {
         // Old segments are deleted as a matter of course.
         Some(end) if end >= start => return,
-        Some(end) => Problem::new(
+        Some(end) => Defect::new(
             Code::StateBeforeUnknown,
             place,
             format!("offsets {end} to {} are missing between the snapshot and the log", start.plus(-1)),
         )
         .lost(lost(end))
         .kafka("ignores this snapshot and refuses to start: no snapshot covers the log's start"),
-        None if folder => Problem::new(
+        None if folder => Defect::new(
             Code::StateBeforeUnknown,
             place,
             format!("state before offset {start} is unknown: no snapshot covers the log's start"),
         )
         .lost(lost(Offset(0)))
         .kafka("refuses to start"),
-        None => Problem::new(
+        None => Defect::new(
             Code::HistoryMissing,
             place,
             format!("history before offset {start} is missing: this is one segment of a log"),
         )
         .lost(lost(Offset(0))),
     };
-    problems.push(problem);
+    defects.push(defect);
 }

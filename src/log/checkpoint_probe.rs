@@ -6,7 +6,7 @@ use super::scan::control_type;
 use super::table::crc_of;
 use crate::error::{Denied, Place};
 use crate::ids::Position;
-use crate::problem::{Code, Problem, Severity};
+use crate::problem::{Code, Defect, Severity};
 use crate::source::{Files, Source};
 use std::path::Path;
 
@@ -14,16 +14,16 @@ use std::path::Path;
 const END: u64 = 256;
 
 /// Checks the header and footer of a snapshot.
-pub(crate) fn glance(storage: &Files, path: &Path) -> Option<Problem> {
+pub(crate) fn glance(storage: &Files, path: &Path) -> Option<Defect> {
     let tell = |code, place, words: &str| {
         let words = format!("{words}, and is ignored for a newer one");
-        Some(Problem::new(code, place, words).kafka("loads the newer one"))
+        Some(Defect::new(code, place, words).kafka("loads the newer one"))
     };
     let place = Place::file(path);
     let unreadable = |error: std::io::Error| {
         if let Some(denied) = Denied::of(&error, path) {
             // The state does not depend on it.
-            return Some(Problem::denied(path, &denied).severity(Severity::Info));
+            return Some(Defect::denied(path, &denied).severity(Severity::Info));
         }
         let words = format!("the snapshot cannot be read ({error})");
         tell(Code::UnreadableFile, place.clone(), &words)

@@ -13,7 +13,7 @@ use super::trust::{self, Trust};
 use super::{Base, FileKind, IgnoredFile};
 use crate::error::{Place, Result};
 use crate::ids::{Epoch, Offset};
-use crate::problem::{Code, Lost, Problem, Problems, Severity, StartupEffect};
+use crate::problem::{Circumstance, Code, Defect, Defects, Lost, Severity, StartupEffect};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -52,7 +52,7 @@ pub(super) fn choose(
         let kind = FileKind::Checkpoint { end: *end, epoch: *epoch };
         if kind.is_format_time() && has_data {
             reader.pass(path, "checkpoint", "bootstrap snapshot, superseded by the log");
-            glance(reader.storage, path).into_iter().for_each(|f| reader.problems.push(f));
+            glance(reader.storage, path).into_iter().for_each(|f| reader.defects.push(f));
             continue;
         }
         if earliest && start == Some(Offset(0)) {
@@ -73,7 +73,7 @@ pub(super) fn choose(
             // With `earliest`, this may be the newest snapshot, which needs more than a probe. It is fully checked when
             // the log is opened from it.
             if !earliest {
-                glance(reader.storage, path).into_iter().for_each(|f| reader.problems.push(f));
+                glance(reader.storage, path).into_iter().for_each(|f| reader.defects.push(f));
             }
             reader.pass(path, "checkpoint", why);
             continue;
@@ -89,7 +89,7 @@ pub(super) fn choose(
             && let Some(log_end) = segments.last().and_then(|file| end_of_earlier_log(file, *epoch, *end))
             && (start == Some(Offset(0)) || older_covers(newest_first, *epoch, start))
         {
-            reader.problems.push(drops_log(path, *end..log_end));
+            reader.defects.push(drops_log(path, *end..log_end));
             let why = "it has a later epoch than the log, and a later offset of the log was requested";
             reader.pass(path, "checkpoint", why);
             continue;
@@ -124,9 +124,10 @@ pub(super) fn choose(
         let whole = whole.filter(|_| incomplete.get(place).is_some_and(|newest| is_cut(&newest)));
         let opened = incomplete.remove(whole.unwrap_or(place));
         if let Some(start) = start {
-            let elsewhere = reader
-                .deleted_checkpoint(start)
-                .map_or_else(|| "another node may have a complete copy".to_owned(), super::directory::revive);
+            let elsewhere = reader.deleted_checkpoint(start).map_or_else(
+                || "another node may have a complete copy".to_owned(),
+                |name| format!("{name} may have it: in a copy of the directory remove .deleted from its name"),
+            );
             choice.words = Some(format!(
                 "{} is incomplete, and no other snapshot has the state before offset {start}, so objects may be \
                  missing; {elsewhere}",
@@ -140,18 +141,18 @@ pub(super) fn choose(
     }
     for opened in incomplete {
         reader.pass(&opened.path, "checkpoint", "no footer: it is not complete");
-        let problem = Problem::new(
+        let defect = Defect::new(
             Code::NoFooter,
             Place::file(Arc::clone(&opened.path)).at(opened.scan.read_to),
             format!("{}, so kraftlens ignores it", opened.unfinished()),
         );
-        reader.problems.push(if opened.ends.header.is_some() && !opened.has_level() {
-            problem.at_start(
+        reader.defects.push(if opened.ends.header.is_some() && !opened.has_level() {
+            defect.at_start(
                 StartupEffect::FailsLoading,
                 "loads what is there, and 4.x then stops: it has no metadata.version",
             )
         } else {
-            problem.kafka(opened.loading())
+            defect.kafka(opened.loading())
         });
     }
     Ok(choice)
@@ -169,7 +170,7 @@ fn end_of_earlier_log(last: &Opened, epoch: Epoch, end: Offset) -> Option<Offset
 }
 
 /// Warns that Kafka will drop the log because of a snapshot that is not used here.
-fn drops_log(path: &Path, gone: Range<Offset>) -> Problem {
+fn drops_log(path: &Path, gone: Range<Offset>) -> Defect {
     let last = gone.end.plus(-1);
     let words =
         format!("the snapshot has a later epoch than the log, whose offsets {} to {last} are not in it", gone.start);
@@ -178,11 +179,11 @@ fn drops_log(path: &Path, gone: Range<Offset>) -> Problem {
         offsets: Some((gone.start, last)),
         bytes: None,
     };
-    Problem::new(Code::SnapshotAhead, Place::file(path), words)
+    Defect::new(Code::SnapshotAhead, Place::file(path), words)
         .severity(Severity::Warning)
         .lost(lost)
         .kafka(format!("drops the whole log at start and begins a new segment at {}", gone.start))
-        .step("unless the node has just fetched this snapshot from the leader, move it away before the node starts")
+        .circumstance(Circumstance::DropsRecords)
 }
 
 /// Whether a snapshot of an earlier epoch covers the start of the log.
@@ -239,9 +240,9 @@ fn around_damage(
     };
     for mut file in other.into_iter().chain(damaged) {
         trust::mark_checkpoint(&mut file, Trust::Checked);
-        let mut own = Problems::default();
+        let mut own = Defects::default();
         check_checkpoint(&file, &mut own);
-        reader.problems.extend(own);
+        reader.defects.extend(own);
         let why = if instead { "it is damaged, and the other files give the same state" } else { "it is damaged" };
         reader.pass(&file.path, "checkpoint", why);
     }

@@ -5,10 +5,10 @@
 
 use super::FileKind;
 use super::chain::Opened;
-use super::scan::{Tail, tail_problem};
+use super::scan::{Tail, tail_defect};
 use super::table::Entry;
 use crate::ids::{Epoch, Offset, Position};
-use crate::problem::{Code, Lost, Problem, Problems, Severity, StartupEffect};
+use crate::problem::{Code, Defect, Defects, Lost, Severity, StartupEffect};
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -28,8 +28,8 @@ struct Walk<'a> {
     epoch: Option<Epoch>,
     /// The batch at which the epoch last increased, and the epoch before it.
     risen: Option<(At<'a>, Epoch)>,
-    /// A pending problem that explains missing offsets. The next batch determines their range.
-    hole: Option<Problem>,
+    /// A pending defect that explains missing offsets. The next batch determines their range.
+    hole: Option<Defect>,
     /// A batch at an unexpected offset. The next batch shows whether only its base offset is wrong.
     astray: Option<Astray<'a>>,
     /// An untrusted batch at the expected offset. The next batch shows which offsets it contained.
@@ -44,26 +44,26 @@ struct Walk<'a> {
 struct Astray<'a> {
     at: At<'a>,
     due: Offset,
-    /// The problem to report, unless its neighbors show that only its base offset is wrong.
-    problem: Option<Problem>,
+    /// The defect to report, unless its neighbors show that only its base offset is wrong.
+    defect: Option<Defect>,
 }
 
-/// Reports continuity problems. Returns the files whose first batch has a wrong base offset.
-pub(super) fn follow<'a>(files: &'a [Opened], problems: &mut Problems) -> BTreeSet<&'a Path> {
-    follow_on(None, files, problems)
+/// Reports continuity defects. Returns the files whose first batch has a wrong base offset.
+pub(super) fn follow<'a>(files: &'a [Opened], defects: &mut Defects) -> BTreeSet<&'a Path> {
+    follow_on(None, files, defects)
 }
 
 /// Like [`follow()`], for files that continue from the batch `after`.
-pub(super) fn follow_on<'a>(after: Option<&Entry>, files: &'a [Opened], problems: &mut Problems) -> BTreeSet<&'a Path> {
+pub(super) fn follow_on<'a>(after: Option<&Entry>, files: &'a [Opened], defects: &mut Defects) -> BTreeSet<&'a Path> {
     let after = after.filter(|entry| entry.is_trusted());
     let mut walk =
         Walk { next: after.map(Entry::next_offset), epoch: after.map(|entry| entry.epoch), ..Walk::default() };
     for (place, file) in files.iter().enumerate() {
-        problems.extend(file.scan.problems.clone());
-        // Batches found after damage are covered by the problem for that damage.
+        defects.extend(file.scan.defects.clone());
+        // Batches found after damage are covered by the defect for that damage.
         let reached = file.scan.entries.iter();
         for entry in reached.take_while(|e| !e.is(Entry::OFFERED)) {
-            walk.step((file, entry), problems);
+            walk.step((file, entry), defects);
         }
         let follows = matches!(file.kind, FileKind::Segment { base } if walk.next == Some(base) && walk.hole.is_none());
         if let FileKind::Segment { base } = file.kind
@@ -75,26 +75,26 @@ pub(super) fn follow_on<'a>(after: Option<&Entry>, files: &'a [Opened], problems
         }
         let last = place.saturating_add(1) == files.len();
         let grows = last && !file.kind.is_checkpoint();
-        let tail = tail_problem(&file.scan, &file.path, file.size, (last, grows), walk.next);
+        let tail = tail_defect(&file.scan, &file.path, file.size, (last, grows), walk.next);
         match tail {
             // The first write after a roll never reached the disk, so the node never acknowledged it.
-            Some(mut problem) if file.scan.tail == Tail::Zero && grows && follows && file.size <= ONE_WRITE => {
-                problem.summary =
+            Some(mut defect) if file.scan.tail == Tail::Zero && grows && follows && file.size <= ONE_WRITE => {
+                defect.summary =
                     format!("the newest segment has only {} zero bytes, from one unfinished write", file.size);
-                problems.push(problem.severity(Severity::Info));
+                defects.push(defect.severity(Severity::Info));
             }
             // Zero bytes represent no offsets.
-            Some(problem) if file.scan.tail == Tail::Zero => problems.push(problem),
-            Some(problem) => walk.hole = Some(problem),
+            Some(defect) if file.scan.tail == Tail::Zero => defects.push(defect),
+            Some(defect) => walk.hole = Some(defect),
             None => {}
         }
     }
-    let astray = walk.astray.take().and_then(|astray| astray.problem);
-    for problem in astray.into_iter().chain(walk.hole.take()) {
-        problems.push(problem);
+    let astray = walk.astray.take().and_then(|astray| astray.defect);
+    for defect in astray.into_iter().chain(walk.hole.take()) {
+        defects.push(defect);
     }
     if !walk.held.is_empty() {
-        problems.edit(|problem| walk.correct(problem));
+        defects.edit(|defect| walk.correct(defect));
     }
     walk.misnumbered
 }
@@ -114,19 +114,19 @@ pub(super) const TOO_FAR: &str = "refuses to start: the offset is too far from t
 
 impl<'a> Walk<'a> {
     /// Maximum number of entries in `held`.
-    const HELD: usize = Problems::KEPT as usize;
+    const HELD: usize = Defects::KEPT as usize;
 
-    fn step(&mut self, (file, entry): At<'a>, problems: &mut Problems) {
-        self.number(entry, problems);
+    fn step(&mut self, (file, entry): At<'a>, defects: &mut Defects) {
+        self.number(entry, defects);
         self.hold(entry);
         let astray = self.astray((file, entry));
         if let Some(hole) = self.hole.take() {
-            problems.push(hole);
+            defects.push(hole);
         }
         if !entry.is_trusted() {
             self.doubtful = (astray.is_none() && self.next.is_some()).then_some((file, entry));
-            if let Some(problem) = astray.and_then(|astray| astray.problem) {
-                problems.push(problem);
+            if let Some(defect) = astray.and_then(|astray| astray.defect) {
+                defects.push(defect);
             }
             // Its own last offset is as doubtful as the rest of it.
             self.next = None;
@@ -134,19 +134,19 @@ impl<'a> Walk<'a> {
         }
         self.astray = astray;
         self.next = Some(entry.next_offset());
-        self.epoch((file, entry), problems);
+        self.epoch((file, entry), defects);
     }
 
     /// Resolves a pending `astray` batch: only its base offset is wrong if `entry` starts where it should have ended.
-    fn number(&mut self, entry: &Entry, problems: &mut Problems) {
-        let Some(Astray { at, due, problem }) = self.astray.take() else {
+    fn number(&mut self, entry: &Entry, defects: &mut Defects) {
+        let Some(Astray { at, due, defect }) = self.astray.take() else {
             return;
         };
         let (file, before) = at;
         let span = before.next_offset().0.saturating_sub(before.base_offset.0);
         if entry.base_offset != due.plus(span) {
-            if let Some(problem) = problem {
-                problems.push(problem);
+            if let Some(defect) = defect {
+                defects.push(defect);
             }
             return;
         }
@@ -157,12 +157,12 @@ impl<'a> Walk<'a> {
         }
         let found = before.base_offset;
         let summary = format!("the batch has base offset {found}, but its neighbors imply {due}");
-        let problem = Problem::new(Code::MisnumberedBatch, file.place(before), summary)
+        let defect = Defect::new(Code::MisnumberedBatch, file.place(before), summary)
             .values(due.0.to_string(), found.0.to_string());
-        problems.push(if file.kind.can_hold(before.next_offset().plus(-1)) {
-            problem.kafka("opens the log without an error, and reads these records at the wrong offsets")
+        defects.push(if file.kind.can_hold(before.next_offset().plus(-1)) {
+            defect.kafka("opens the log without an error, and reads these records at the wrong offsets")
         } else {
-            problem.at_start(StartupEffect::Refuses, TOO_FAR)
+            defect.at_start(StartupEffect::Refuses, TOO_FAR)
         });
     }
 
@@ -179,14 +179,14 @@ impl<'a> Walk<'a> {
     }
 
     /// Sets the loss reported for an untrusted batch to the range inferred from its neighbors.
-    fn correct(&self, problem: &mut Problem) {
-        if !matches!(problem.code, Code::CrcMismatch | Code::UnsupportedMagic) {
+    fn correct(&self, defect: &mut Defect) {
+        if !matches!(defect.code, Code::CrcMismatch | Code::UnsupportedMagic) {
             return;
         }
-        let at = problem.place.file.as_deref().zip(problem.place.position);
+        let at = defect.place.file.as_deref().zip(defect.place.position);
         if let Some(&(first, end)) = at.and_then(|at| self.held.get(&at)) {
-            let bytes = problem.lost.take().and_then(|lost| lost.bytes);
-            problem.lost = Some(Lost { bytes, ..lost(first, end) });
+            let bytes = defect.lost.take().and_then(|lost| lost.bytes);
+            defect.lost = Some(Lost { bytes, ..lost(first, end) });
         }
     }
 
@@ -200,7 +200,7 @@ impl<'a> Walk<'a> {
             let first = first.is_some_and(|first| std::ptr::eq(first, entry));
             return match file.kind {
                 FileKind::Segment { base: due } if first && due != base && self.hole.is_none() => {
-                    Some(Astray { at, due, problem: None })
+                    Some(Astray { at, due, defect: None })
                 }
                 _ => None,
             };
@@ -213,7 +213,7 @@ impl<'a> Walk<'a> {
             return None;
         }
         let near = file.kind.can_hold(entry.next_offset().plus(-1));
-        let problem = match base.cmp(&next) {
+        let defect = match base.cmp(&next) {
             Ordering::Equal => return None,
             Ordering::Greater => {
                 let last = base.plus(-1);
@@ -222,7 +222,7 @@ impl<'a> Walk<'a> {
                 } else {
                     format!("offsets {next} to {last} are missing")
                 };
-                Problem::new(Code::OffsetGap, file.place(entry), missing).lost(lost(next, base)).kafka(if near {
+                Defect::new(Code::OffsetGap, file.place(entry), missing).lost(lost(next, base)).kafka(if near {
                     "opens the log without an error and continues after the missing records"
                 } else {
                     "begins a new segment here and continues after the missing records"
@@ -230,19 +230,19 @@ impl<'a> Walk<'a> {
             }
             Ordering::Less => {
                 let words = format!("the batch begins at offset {base}, but {next} was expected");
-                let problem = Problem::new(Code::OffsetOverlap, file.place(entry), words);
+                let defect = Defect::new(Code::OffsetOverlap, file.place(entry), words);
                 if near {
-                    problem.kafka("opens the log without an error and reads these offsets again")
+                    defect.kafka("opens the log without an error and reads these offsets again")
                 } else {
-                    problem.at_start(StartupEffect::Refuses, TOO_FAR)
+                    defect.at_start(StartupEffect::Refuses, TOO_FAR)
                 }
             }
         };
-        Some(Astray { at, due: next, problem: Some(problem.values(next.0.to_string(), base.0.to_string())) })
+        Some(Astray { at, due: next, defect: Some(defect.values(next.0.to_string(), base.0.to_string())) })
     }
 
     /// Reports a decreasing epoch. If it rose for just one batch, that batch is blamed.
-    fn epoch(&mut self, at: At<'a>, problems: &mut Problems) {
+    fn epoch(&mut self, at: At<'a>, defects: &mut Defects) {
         let (file, entry) = at;
         let epoch = entry.epoch;
         let Some(last) = self.epoch.replace(epoch) else {
@@ -258,21 +258,21 @@ impl<'a> Walk<'a> {
         let odd = self.risen.take().filter(|((_, risen), before)| {
             *before == epoch && !risen.is(Entry::CONTROL) && risen.next_offset() == entry.base_offset
         });
-        let problem = match odd {
+        let defect = match odd {
             Some(((file, odd), _)) => {
                 let words = format!("a batch of epoch {last} between others of epoch {epoch}");
                 let does = format!("opens the log without an error, and treats {last} as its last epoch");
-                Problem::new(Code::EpochFalls, file.place(odd), words)
+                Defect::new(Code::EpochFalls, file.place(odd), words)
                     .values(epoch.0.to_string(), last.0.to_string())
                     .kafka(does)
             }
             None => {
                 let words = format!("epoch {epoch} after epoch {last}");
-                Problem::new(Code::EpochFalls, file.place(entry), words)
+                Defect::new(Code::EpochFalls, file.place(entry), words)
                     .values(format!("at least {last}"), epoch.0.to_string())
                     .kafka("opens the log without an error")
             }
         };
-        problems.push(problem);
+        defects.push(defect);
     }
 }

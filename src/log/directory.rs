@@ -16,7 +16,7 @@ use super::trust::{self, KafkaCut, Trust};
 use super::{FileKind, IgnoredFile, Log, LogFile, Moment, Options, Owner, deleted, follow};
 use crate::error::{Error, ErrorKind, Place, Result};
 use crate::ids::{Epoch, Offset, Position};
-use crate::problem::{Code, Fix, Lost, Problem, Problems, Severity, StartupEffect};
+use crate::problem::{Circumstance, Code, Defect, Defects, Lost, Severity, StartupEffect};
 use crate::source::{BufferId, Files, Source, TOPIC_DATA, too_much};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -29,8 +29,8 @@ const TRIES: u32 = 3;
 pub(crate) fn open(path: &Path, options: &Options) -> Result<Log> {
     let storage = options.storage(path)?;
     open_in(&storage, path, options).map_err(|error| {
-        let problems = storage.problems(path);
-        let damage = problems.kept().iter().find(|f| f.severity == Severity::Error);
+        let defects = storage.defects(path);
+        let damage = defects.kept().iter().find(|f| f.severity == Severity::Error);
         match damage {
             // The log may be in the damaged part of the archive.
             Some(damage) => {
@@ -79,7 +79,7 @@ pub(super) fn open_formatted(log_dir: &Path, storage: &Files, options: &Options)
         // Not every release leaves that file, and a damaged one is reported with the other small files.
         Err(_) => Reader::new(storage, options).finish(log_dir, None, None, Vec::new(), None)?,
     };
-    log.side_files = SideFiles::of_log_dir(storage, log_dir, &mut log.problems);
+    log.side_files = SideFiles::of_log_dir(storage, log_dir, &mut log.defects);
     Ok(log)
 }
 
@@ -111,16 +111,13 @@ fn open_only_file(path: &Path, storage: &Files, options: &Options) -> Result<Log
     }
 }
 
-/// Advice for when the state at the requested offset or time is incomplete.
-const LATER: &str = "choose a later time or offset: the files do not have the full state at this one";
-
 /// State accumulated while opening a log.
 pub(super) struct Reader<'a> {
     pub(super) options: &'a Options,
     pub(super) storage: &'a Files,
     pub(super) source: Arc<Source>,
     limits: Limits,
-    pub(super) problems: Problems,
+    pub(super) defects: Defects,
     pub(super) passed_over: Vec<IgnoredFile>,
     /// Explains how damage affected the choice of snapshot.
     base_words: Option<String>,
@@ -138,7 +135,7 @@ impl<'a> Reader<'a> {
             storage,
             source: Arc::default(),
             limits,
-            problems: Problems::default(),
+            defects: Defects::default(),
             passed_over: Vec::new(),
             base_words: None,
             traces: Traces::default(),
@@ -157,7 +154,7 @@ impl<'a> Reader<'a> {
         let buffer = if self.grows {
             follow::open(&self.source, &path)?
         } else {
-            self.storage.open(&self.source, &path, opening, &mut self.problems)?
+            self.storage.open(&self.source, &path, opening, &mut self.defects)?
         };
         let bytes = self.source.bytes(buffer);
         let mut scan = scan(&self.source, buffer, &path, &mut self.limits);
@@ -197,21 +194,21 @@ impl<'a> Reader<'a> {
                 let words = format!("it is {}", content.words());
                 let name = path.file_name().unwrap_or_default().to_string_lossy();
                 let named = FileKind::of_name(&name);
-                let problem =
-                    Problem::new(Code::UnreadableFile, Place::file(path), format!("the {what} is not valid: {words}"))
+                let defect =
+                    Defect::new(Code::UnreadableFile, Place::file(path), format!("the {what} is not valid: {words}"))
                         .lost(Lost { records: None, offsets: None, bytes: Some(opened.size) });
-                self.problems.push(match content {
+                self.defects.push(match content {
                     _ if want == Content::Checkpoint => {
-                        problem.kafka("stops when it loads the snapshot, or reads it as an empty state")
+                        defect.kafka("stops when it loads the snapshot, or reads it as an empty state")
                     }
                     // Its offsets begin at 0.
                     Content::Checkpoint if named.is_some_and(|kind| !kind.can_hold(Offset(0))) => {
-                        problem.at_start(StartupEffect::Refuses, TOO_FAR)
+                        defect.at_start(StartupEffect::Refuses, TOO_FAR)
                     }
                     Content::Checkpoint => {
-                        problem.kafka("opens it, and reads its records as the first offsets of the log")
+                        defect.kafka("opens it, and reads its records as the first offsets of the log")
                     }
-                    _ => problem.at_start(
+                    _ => defect.at_start(
                         StartupEffect::Truncates,
                         "truncates the whole segment at start and deletes all later segments",
                     ),
@@ -232,8 +229,8 @@ impl<'a> Reader<'a> {
                     "refuses to start when it cannot read the file either"
                 };
                 let words = format!("the {what} cannot be read: {why}");
-                let problem = Problem::new(Code::UnreadableFile, Place::file(path), words);
-                self.problems.push(problem.kafka(kafka));
+                let defect = Defect::new(Code::UnreadableFile, Place::file(path), words);
+                self.defects.push(defect.kafka(kafka));
                 Ok(None)
             }
         }
@@ -241,9 +238,9 @@ impl<'a> Reader<'a> {
 
     /// Whether the file just read is an invalid segment that Kafka would truncate entirely.
     fn found_none(&self, path: &Path) -> bool {
-        let last = self.problems.kept().last();
-        last.is_some_and(|problem| {
-            problem.place.file.as_deref() == Some(path) && problem.effect == Some(StartupEffect::Truncates)
+        let last = self.defects.kept().last();
+        last.is_some_and(|defect| {
+            defect.place.file.as_deref() == Some(path) && defect.effect == Some(StartupEffect::Truncates)
         })
     }
 
@@ -262,24 +259,24 @@ impl<'a> Reader<'a> {
         if let Some(file) = &mut checkpoint {
             trust::mark_checkpoint(file, self.options.trust);
         }
-        let mut problems = self.storage.problems(folder.unwrap_or(path));
-        problems.extend(std::mem::take(&mut self.problems));
+        let mut defects = self.storage.defects(folder.unwrap_or(path));
+        defects.extend(std::mem::take(&mut self.defects));
         if let Some(file) = &checkpoint {
-            check_checkpoint(file, &mut problems);
+            check_checkpoint(file, &mut defects);
         }
-        check_segments(&segments, &mut problems);
-        let apply_from = join(checkpoint.as_ref(), &segments, folder.is_some(), &mut problems);
+        check_segments(&segments, &mut defects);
+        let apply_from = join(checkpoint.as_ref(), &segments, folder.is_some(), &mut defects);
         if let Some(checkpoint) = checkpoint.as_ref().filter(|_| folder.is_some()) {
-            misdated(checkpoint, &segments, &self.source, &mut problems);
+            misdated(checkpoint, &segments, &self.source, &mut defects);
         }
         never_read(&mut segments, apply_from);
-        self.may_be_revived(&mut problems);
-        self.loads_by_name(&mut problems);
+        self.may_be_revived(&mut defects);
+        self.loads_by_name(&mut defects);
         if self.options.at.is_some() {
             // Records missing before a historical state do not prevent Kafka from starting.
-            problems.edit(|problem| {
-                if problem.code == Code::StateBeforeUnknown {
-                    (problem.kafka, problem.fixes) = (None, vec![Fix::new(LATER)]);
+            defects.edit(|defect| {
+                if defect.code == Code::StateBeforeUnknown {
+                    (defect.kafka, defect.circumstance) = (None, Some(Circumstance::EarlierState));
                 }
             });
         }
@@ -288,12 +285,12 @@ impl<'a> Reader<'a> {
             None => None,
         };
         let side_files = match folder {
-            Some(folder) => SideFiles::of_folder(self.storage, folder, &mut problems),
-            None => SideFiles::of_file(self.storage, path, &mut problems),
+            Some(folder) => SideFiles::of_folder(self.storage, folder, &mut defects),
+            None => SideFiles::of_file(self.storage, path, &mut defects),
         };
         if let Some(folder) = folder {
             let last = checkpoint.as_ref();
-            self.traces.check(self.storage, folder, last, &segments, &side_files, &mut problems);
+            self.traces.check(self.storage, folder, last, &segments, &side_files, &mut defects);
         }
         let mut files = Vec::new();
         let has_checkpoint = checkpoint.is_some();
@@ -326,7 +323,7 @@ impl<'a> Reader<'a> {
             stand_ins: Arc::default(),
             found: Arc::default(),
             closed: Vec::new(),
-            problems,
+            defects,
             side_files,
         })
     }
@@ -346,26 +343,26 @@ impl Reader<'_> {
     }
 
     /// Suggests a `.deleted` snapshot that may contain the state missing before the log.
-    fn may_be_revived(&self, problems: &mut Problems) {
-        problems.edit(|problem| {
-            let start = problem.place.offset;
-            let start = start.filter(|_| problem.code == Code::StateBeforeUnknown);
+    fn may_be_revived(&self, defects: &mut Defects) {
+        defects.edit(|defect| {
+            let start = defect.place.offset;
+            let start = start.filter(|_| defect.code == Code::StateBeforeUnknown);
             if let Some(name) = start.and_then(|start| self.deleted_checkpoint(start)) {
-                problem.fixes = vec![Fix::new(revive(name))];
+                defect.circumstance = Some(Circumstance::DeletedSnapshot(name.to_owned()));
             }
         });
     }
 
     /// Corrects the "refuses to start" prediction if an ignored snapshot's name covers the log start.
     // Kafka: KafkaRaftLog.createLog checks only names; the contents are read later.
-    fn loads_by_name(&self, problems: &mut Problems) {
+    fn loads_by_name(&self, defects: &mut Defects) {
         let passed = self.passed_over.iter();
         let ends = passed.filter_map(|p| FileKind::of_finished_checkpoint(&p.path)?.end());
         let Some(end) = ends.max() else { return };
-        problems.edit(|problem| {
-            if problem.code == Code::StateBeforeUnknown && problem.place.offset <= Some(end) {
+        defects.edit(|defect| {
+            if defect.code == Code::StateBeforeUnknown && defect.place.offset <= Some(end) {
                 let does = "checks only file names, and loads what is there of the newest snapshot";
-                problem.kafka = Some(does.to_owned());
+                defect.kafka = Some(does.to_owned());
             }
         });
     }
@@ -383,11 +380,6 @@ fn never_read(segments: &mut [Opened], apply_from: Offset) {
             }
         }
     }
-}
-
-/// What to do with a snapshot that is marked for deletion.
-pub(super) fn revive(name: &str) -> String {
-    format!("{name} may have it: in a copy of the directory remove .deleted from its name")
 }
 
 /// Resolves `at` to the last offset to apply.
@@ -494,9 +486,9 @@ fn read_folder(path: &Path, folder: &Path, storage: &Files, options: &Options) -
     let mut reader = Reader::new(storage, options);
     reader.passed_over = std::mem::take(&mut listing.passed_over);
     reader.traces = std::mem::take(&mut listing.traces);
-    reader.problems = std::mem::take(&mut listing.problems);
+    reader.defects = std::mem::take(&mut listing.defects);
     if let Some(renamed) = misnamed::renamed(storage, folder) {
-        reader.problems.push(renamed);
+        reader.defects.push(renamed);
     }
     let before = reader.passed_over.len();
     let mut segments = Vec::new();

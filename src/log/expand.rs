@@ -7,7 +7,7 @@ use super::codec::{InflateFault, inflate};
 use super::table::Entry;
 use crate::bytes::Cursor;
 use crate::error::Place;
-use crate::problem::{Code, Lost, Problem, Problems};
+use crate::problem::{Code, Defect, Defects, Lost};
 use crate::source::{Files, Lease, MemoryBudget, Source};
 use std::path::Path;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ const EACH_BYTE: u64 = 128;
 const EACH_RECORD: u64 = 1000;
 /// What a batch costs in the table of all batches.
 const EACH_BATCH: u64 = size_of::<Entry>() as u64 * 2;
-/// Fixed cost of a file: its tables and problems.
+/// Fixed cost of a file: its tables and defects.
 const EACH_FILE: u64 = 4 << 10;
 /// Minimum size of a record frame, in bytes.
 const LEAST_RECORD: u64 = 7;
@@ -134,7 +134,7 @@ pub(super) fn expand(
     path: &Arc<Path>,
     place: &impl Fn() -> Place,
     limits: &mut Limits,
-    problems: &mut Problems,
+    defects: &mut Defects,
 ) {
     let codec = Cursor::at(whole, CRC_FROM as usize).i16().map_or(Codec::None, Codec::of);
     if codec == Codec::None || entry.is(Entry::OTHER_MAGIC) {
@@ -168,7 +168,7 @@ pub(super) fn expand(
         let summary = format!("the records of the batch ({codec}): {why}");
         let does =
             if code == Code::BatchTooLarge { "has no such limit" } else { "its Raft reader stops at this batch" };
-        problems.push(Problem::new(code, place().offset(entry.base_offset), summary).lost(lost).kafka(does));
+        defects.push(Defect::new(code, place().offset(entry.base_offset), summary).lost(lost).kafka(does));
     }
 }
 

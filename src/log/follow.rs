@@ -14,7 +14,7 @@ use super::side_files::SideFiles;
 use super::{FileKind, IgnoredFile, KafkaCut, Log, LogFile, Options, Owner, trust};
 use crate::error::{Error, ErrorKind, Place, Result};
 use crate::ids::{Offset, Position};
-use crate::problem::Problems;
+use crate::problem::Defects;
 use crate::source::{BufferId, Source};
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
@@ -320,9 +320,9 @@ impl Log {
 
     /// Returns the log extended by `pieces`: the growth of the last segment, then any new segments.
     fn grown(&self, pieces: &[Opened], cut: Option<KafkaCut>, checkpoints: Vec<IgnoredFile>) -> Self {
-        let mut problems = self.problems.clone();
+        let mut defects = self.defects.clone();
         let last = self.batches().next_back().filter(|b| !b.in_checkpoint());
-        follow_on(last.map(|batch| batch.entry), pieces, &mut problems);
+        follow_on(last.map(|batch| batch.entry), pieces, &mut defects);
         let mut files = self.files.clone();
         let (mut entries, mut owners) = (Vec::new(), Vec::new());
         for piece in pieces {
@@ -365,19 +365,19 @@ impl Log {
             stand_ins: Arc::clone(&self.stand_ins),
             found: Arc::default(),
             closed: self.closed.clone(),
-            problems,
+            defects,
             side_files: self.side_files_now(),
         }
     }
 
     /// Rereads the side files, keeping the previous values on failure.
     fn side_files_now(&self) -> SideFiles {
-        let mut problems = Problems::default();
+        let mut defects = Defects::default();
         let now = match &self.folder {
-            Some(folder) => SideFiles::of_folder(&self.storage, folder, &mut problems),
-            None => SideFiles::of_file(&self.storage, &self.path, &mut problems),
+            Some(folder) => SideFiles::of_folder(&self.storage, folder, &mut defects),
+            None => SideFiles::of_file(&self.storage, &self.path, &mut defects),
         };
-        match problems.kept().is_empty() {
+        match defects.kept().is_empty() {
             true => now,
             false => self.side_files.clone(),
         }

@@ -4,7 +4,7 @@ use super::truncation_evidence::Traces;
 use super::{FileKind, IgnoredFile, misnamed};
 use crate::error::{Error, Result};
 use crate::ids::{Epoch, Offset};
-use crate::problem::Problems;
+use crate::problem::Defects;
 use crate::source::Files;
 use std::path::{Path, PathBuf};
 
@@ -18,8 +18,8 @@ pub(crate) struct Listing {
     pub(super) passed_over: Vec<IgnoredFile>,
     /// Other evidence of a log in the directory.
     pub(super) traces: Traces,
-    /// Problems with file names that Kafka mishandles.
-    pub(super) problems: Problems,
+    /// Defects with file names that Kafka mishandles.
+    pub(super) defects: Defects,
 }
 
 impl Listing {
@@ -32,7 +32,7 @@ impl Listing {
         listing.checkpoints.sort_by(|a, b| b.cmp(a));
         listing.passed_over.sort_by(|a, b| a.path.cmp(&b.path));
         let paths = listing.passed_over.iter().map(|passed| &*passed.path);
-        listing.problems.extend(misnamed::swapped(folder, paths));
+        listing.defects.extend(misnamed::swapped(folder, paths));
         Ok(listing)
     }
 
@@ -40,8 +40,8 @@ impl Listing {
         let name = path.file_name().unwrap_or_default();
         let name = &*name.to_string_lossy().into_owned();
         self.traces.note(name, &path);
-        if let Some(problem) = misnamed::problem(storage, folder, &path, name) {
-            self.problems.push(problem);
+        if let Some(defect) = misnamed::defect(storage, folder, &path, name) {
+            self.defects.push(defect);
         }
         let why = if name.ends_with(".deleted") {
             "to be deleted"

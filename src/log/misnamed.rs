@@ -9,7 +9,7 @@ use super::writer::{checkpoint_name, segment_name};
 use crate::bytes::Cursor;
 use crate::error::Place;
 use crate::ids::{Epoch, Offset};
-use crate::problem::{Code, Problem, Problems, Severity, StartupEffect};
+use crate::problem::{Code, Defect, Defects, Severity, StartupEffect};
 use crate::source::Files;
 use std::path::{Path, PathBuf};
 
@@ -29,7 +29,7 @@ pub(crate) fn offset_in(name: &str) -> Option<Result<Offset, ()>> {
 }
 
 /// Reports a name that does not follow Kafka's conventions.
-pub(super) fn problem(storage: &Files, folder: &Path, path: &Path, name: &str) -> Option<Problem> {
+pub(super) fn defect(storage: &Files, folder: &Path, path: &Path, name: &str) -> Option<Defect> {
     if folder.file_name().is_none_or(|folder| folder != METADATA_FOLDER) {
         return None;
     }
@@ -47,16 +47,16 @@ pub(super) fn problem(storage: &Files, folder: &Path, path: &Path, name: &str) -
     let Some(right) = right else {
         let words = format!("{name} is not named after its offset, as Kafka requires");
         let segment = Some(path).filter(|_| name.ends_with(".log")).and_then(|path| segment_in(storage, folder, path));
-        let problem = Problem::new(Code::MisnamedFile, Place::file(path), words).kafka("refuses to start");
+        let defect = Defect::new(Code::MisnamedFile, Place::file(path), words).kafka("refuses to start");
         return Some(match segment {
-            Some((_, right)) => problem.misnamed(path, &right),
-            None => problem,
+            Some((_, right)) => defect.misnamed(path, &right),
+            None => defect,
         });
     };
     let taken = name.ends_with(".log") || name.ends_with(".checkpoint");
     (taken && name != right && !storage.is_file(&folder.join(&right))).then(|| {
         let words = format!("{name} should be named {right}, so Kafka does not find it");
-        Problem::new(Code::MisnamedFile, Place::file(path), words)
+        Defect::new(Code::MisnamedFile, Place::file(path), words)
             .severity(Severity::Warning)
             .kafka("starts without its records")
             .misnamed(path, &right)
@@ -87,16 +87,16 @@ pub(super) fn behind(storage: &Files, folder: &Path, end: Offset) -> Option<(Pat
 
 /// Reports a metadata directory that does not have the name Kafka expects.
 // Kafka: KafkaRaftLog recreates the directory; LogManager throws on one that is not named like a partition.
-pub(super) fn renamed(storage: &Files, folder: &Path) -> Option<Problem> {
+pub(super) fn renamed(storage: &Files, folder: &Path) -> Option<Defect> {
     let name = folder.file_name().filter(|name| *name != METADATA_FOLDER)?;
     let log_dir = folder.parent()?;
     if !storage.is_file(&log_dir.join("meta.properties")) || storage.is_dir(&log_dir.join(METADATA_FOLDER)) {
         return None;
     }
     let words = format!("the metadata directory is named {}, but Kafka looks for {METADATA_FOLDER}", name.display());
-    let problem = Problem::new(Code::MisnamedFile, Place::file(folder), words);
+    let defect = Defect::new(Code::MisnamedFile, Place::file(folder), words);
     Some(
-        problem
+        defect
             .kafka("refuses to start as a broker, and as a controller begins an empty log")
             .misnamed(folder, METADATA_FOLDER),
     )
@@ -104,10 +104,10 @@ pub(super) fn renamed(storage: &Files, folder: &Path) -> Option<Problem> {
 
 /// Reports `.swap` segments that Kafka will swap in at start.
 // Kafka: LogLoader.load deletes those that start at or after a `.cleaned` file.
-pub(super) fn swapped<'p>(folder: &Path, paths: impl Iterator<Item = &'p Path> + Clone) -> Problems {
-    let mut problems = Problems::default();
+pub(super) fn swapped<'p>(folder: &Path, paths: impl Iterator<Item = &'p Path> + Clone) -> Defects {
+    let mut defects = Defects::default();
     if folder.file_name().is_none_or(|name| name != METADATA_FOLDER) {
-        return problems;
+        return defects;
     }
     let ends = |path: &Path, end: &str| {
         let name = path.file_name()?.to_str()?;
@@ -119,13 +119,13 @@ pub(super) fn swapped<'p>(folder: &Path, paths: impl Iterator<Item = &'p Path> +
             continue;
         };
         let words = format!("a swap segment from offset {base} is pending, which only happens in data topics");
-        problems.push(
-            Problem::new(Code::MisnamedFile, Place::file(path), words)
+        defects.push(
+            Defect::new(Code::MisnamedFile, Place::file(path), words)
                 .severity(Severity::Warning)
                 .at_start(StartupEffect::SwapsSegment, "swaps it in at start, and deletes the segments that it covers"),
         );
     }
-    problems
+    defects
 }
 
 /// Parses the end offset and epoch in the name of a snapshot, finished or not, as Kafka does. Returns `Err` if they are

@@ -1,8 +1,8 @@
 //! Reads batches, record frames, files and directories. Higher layers interpret the record values.
 //!
 //! A [`Log`] is everything read for one state: the base snapshot, the segments, a compact table of all batches, and the
-//! problems found. Reading continues past damage: untrusted batches are flagged in the table, and unreachable data is
-//! reported as a problem.
+//! defects found. Reading continues past damage: untrusted batches are flagged in the table, and unreachable data is
+//! reported as a defect.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -51,7 +51,7 @@ pub use file::{FileKind, LogFile};
 pub use follow::{Diverged, Follower, News};
 pub(crate) use misnamed::offset_in;
 pub use moment::Moment;
-pub use record::{Headers, Record, RecordFault, RecordProblem, Records};
+pub use record::{Headers, Record, RecordDefect, RecordFault, Records};
 pub use recovery::{Recovery, Refusal, recover};
 pub use scan::control_type;
 pub(crate) use search::METADATA_FOLDER;
@@ -64,7 +64,7 @@ pub use trust::{KafkaCut, Trust};
 
 use crate::error::Result;
 use crate::ids::{Offset, Position};
-use crate::problem::{Problems, Severity};
+use crate::problem::{Defects, Severity};
 use crate::schema::Schemas;
 use crate::source::{Archives, BufferId, Files, Lease, Opening, Overlay, RecordRef, Source};
 use runs::Runs;
@@ -207,7 +207,7 @@ pub struct Log {
     stand_ins: Arc<reencoded::StandIns>,
     found: Arc<places::Found>,
     closed: Vec<PathBuf>,
-    problems: Problems,
+    defects: Defects,
     side_files: SideFiles,
 }
 
@@ -394,7 +394,7 @@ impl Log {
         let first = self.segments().first().map(|file| file.batches().start);
         let all = first.unwrap_or(self.entries.len())..self.entries.len();
         let whole = |entry: &Entry| entry.next_offset() <= offset.plus(1);
-        let beyond = match self.problems.worst() {
+        let beyond = match self.defects.worst() {
             Some(Severity::Error) => {
                 let beyond = self.entries.range(all.clone()).position(|e| !whole(e));
                 beyond.map_or(all.end, |at| all.start.saturating_add(at))
@@ -403,7 +403,7 @@ impl Log {
         };
         let rest = self.entries.range(beyond..all.end).enumerate();
         let begins = |(at, entry): (usize, &Entry)| (entry.base_offset <= offset).then_some(beyond.saturating_add(at));
-        let parts = match self.problems.worst() {
+        let parts = match self.defects.worst() {
             Some(Severity::Error) => rest.filter_map(begins).collect(),
             _ => rest.map_while(begins).collect(),
         };
@@ -551,9 +551,9 @@ impl Log {
         })
     }
 
-    /// The problems found by the single pass over the batches at opening.
-    pub fn problems(&self) -> &Problems {
-        &self.problems
+    /// The defects found by the single pass over the batches at opening.
+    pub fn defects(&self) -> &Defects {
+        &self.defects
     }
 
     /// The small files beside the log.
@@ -562,11 +562,11 @@ impl Log {
     }
 
     /// Checks the frames of all records. This rereads every byte, so it is not done at opening.
-    pub fn check_records(&self) -> Problems {
-        let mut problems = Problems::default();
+    pub fn check_records(&self) -> Defects {
+        let mut defects = Defects::default();
         for batch in self.batches() {
-            batch.check_records(&mut problems);
+            batch.check_records(&mut defects);
         }
-        problems
+        defects
     }
 }

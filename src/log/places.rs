@@ -1,4 +1,4 @@
-//! Resolves a problem's location to a batch and a record.
+//! Resolves a defect's location to a batch and a record.
 
 use super::Log;
 use super::record::{Record, Records};
@@ -8,7 +8,7 @@ use crate::ids::Offset;
 use crate::source::RecordRef;
 use std::sync::{Mutex, PoisonError};
 
-/// Caches the last lookup in a compressed batch. Problems are in log order, so one pass over a batch serves them all.
+/// Caches the last lookup in a compressed batch. Defects are in log order, so one pass over a batch serves them all.
 #[derive(Debug)]
 pub(super) struct Found(Mutex<Cursor>);
 
@@ -30,7 +30,7 @@ impl Default for Found {
 }
 
 impl Log {
-    /// Returns the batch at a problem's location, and the record if the location points to one.
+    /// Returns the batch at a defect's location, and the record if the location points to one.
     pub fn at_place(&self, place: &Place) -> Option<(Batch<'_>, Option<Record<'_>>)> {
         let (path, position) = (place.file.as_ref()?, place.position?);
         let file = self.files.iter().find(|f| f.path == *path)?;

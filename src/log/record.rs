@@ -127,13 +127,13 @@ pub struct RecordFault {
     pub index: u32,
     /// The frame's size, if its length is readable and in bounds.
     pub length: Option<u32>,
-    pub what: RecordProblem,
+    pub what: RecordDefect,
 }
 
 /// What is wrong with the records of a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum RecordProblem {
+pub enum RecordDefect {
     /// A record length that cannot be read, is negative, or goes beyond the batch.
     Length(Malformed),
     /// A record whose fields cannot be parsed within its length.
@@ -146,7 +146,7 @@ pub enum RecordProblem {
     Leftover(u64),
     /// A record count below zero.
     NegativeCount(i32),
-    /// Records that were not decompressed; the log has a problem that says why.
+    /// Records that were not decompressed; the log has a defect that says why.
     NotInflated,
 }
 
@@ -154,22 +154,22 @@ impl fmt::Display for RecordFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let index = self.index;
         match self.what {
-            RecordProblem::Length(m) => write!(f, "length of record {index}: {m}"),
-            RecordProblem::Frame(m) => write!(f, "record {index}, byte {}: {m}", m.at),
-            RecordProblem::FrameLeftover(n) => {
+            RecordDefect::Length(m) => write!(f, "length of record {index}: {m}"),
+            RecordDefect::Frame(m) => write!(f, "record {index}, byte {}: {m}", m.at),
+            RecordDefect::FrameLeftover(n) => {
                 let n = counted(n, "byte", "bytes");
                 write!(f, "record {index} has {n} beyond its last field")
             }
-            RecordProblem::TooFew { announced } => {
+            RecordDefect::TooFew { announced } => {
                 let announced = counted(announced, "record", "records");
                 write!(f, "{announced} announced, {index} found")
             }
-            RecordProblem::Leftover(n) => {
+            RecordDefect::Leftover(n) => {
                 let (n, all) = (counted(n, "byte", "bytes"), counted(index, "announced record", "announced records"));
                 write!(f, "{n} after the last of {all}")
             }
-            RecordProblem::NegativeCount(n) => write!(f, "record count {n}"),
-            RecordProblem::NotInflated => f.write_str("records could not be decompressed"),
+            RecordDefect::NegativeCount(n) => write!(f, "record count {n}"),
+            RecordDefect::NotInflated => f.write_str("records could not be decompressed"),
         }
     }
 }
@@ -281,19 +281,19 @@ impl Frame {
         let start = Position(at as u64);
         let fault = |what, length| RecordFault { at: start, index, length, what };
         let mut c = Cursor::at(bytes, at);
-        let size = c.varint().map_err(|m| fault(RecordProblem::Length(m), None))?;
+        let size = c.varint().map_err(|m| fault(RecordDefect::Length(m), None))?;
         let body = usize::try_from(size)
             .map_err(|_| c.fault(Fault::BadLength(i64::from(size))))
             .and_then(|n| c.take(n))
-            .map_err(|m| fault(RecordProblem::Length(m), None))?;
+            .map_err(|m| fault(RecordDefect::Length(m), None))?;
         let end = c.position();
         let length = u32::try_from(end.saturating_sub(at)).unwrap_or(u32::MAX);
         // Keep positions relative to the whole buffer.
         let mut c = Cursor::at(bytes.get(..end).unwrap_or_default(), end.saturating_sub(body.len()));
-        self.body(&mut c, start, length).map_err(|m| fault(RecordProblem::Frame(m), Some(length))).and_then(|record| {
+        self.body(&mut c, start, length).map_err(|m| fault(RecordDefect::Frame(m), Some(length))).and_then(|record| {
             match c.left() {
                 0 => Ok((record, end)),
-                n => Err(fault(RecordProblem::FrameLeftover(n as u64), Some(length))),
+                n => Err(fault(RecordDefect::FrameLeftover(n as u64), Some(length))),
             }
         })
     }
@@ -400,13 +400,13 @@ impl<'a> Records<'a> {
         self.done = true;
         let left = self.bytes.len().saturating_sub(self.at) as u64;
         let what = if self.absent {
-            RecordProblem::NotInflated
+            RecordDefect::NotInflated
         } else if self.count < 0 {
-            RecordProblem::NegativeCount(self.count)
+            RecordDefect::NegativeCount(self.count)
         } else if i64::from(self.index) < i64::from(self.count) {
-            RecordProblem::TooFew { announced: self.count }
+            RecordDefect::TooFew { announced: self.count }
         } else if left > 0 {
-            RecordProblem::Leftover(left)
+            RecordDefect::Leftover(left)
         } else {
             return None;
         };

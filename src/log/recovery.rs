@@ -14,7 +14,7 @@ use super::writer::segment_name;
 use super::{Log, Options};
 use crate::error::Place;
 use crate::ids::{Epoch, Offset, Position};
-use crate::problem::Problems;
+use crate::problem::Defects;
 use crate::source::{Files, Source};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -287,7 +287,7 @@ fn walk(storage: &Files, path: &Path, base: Offset) -> Walked {
     const LIMIT: u64 = 2 << 30;
     let shared: Arc<Path> = path.into();
     let source = Source::new();
-    let Ok(buffer) = storage.open(&source, path, Options::default().opening, &mut Problems::default()) else {
+    let Ok(buffer) = storage.open(&source, path, Options::default().opening, &mut Defects::default()) else {
         return Walked::of(&shared, base, 0, std::iter::empty());
     };
     let size = source.bytes(buffer).len() as u64;

@@ -9,7 +9,7 @@ use super::table::{Entry, crc_of, records};
 use crate::bytes::Cursor;
 use crate::error::Place;
 use crate::ids::{Epoch, Offset, Position, Timestamp};
-use crate::problem::{Code, Lost, Offered, Problem, Problems, Severity};
+use crate::problem::{Code, Defect, Defects, Lost, Offered, Severity};
 use crate::source::{BufferId, Source};
 use crate::text::counted;
 use std::path::Path;
@@ -43,7 +43,7 @@ pub(crate) struct Scan {
     pub(crate) tail: Tail,
     /// Batches that are in the tail.
     pub(crate) resync: Resync,
-    pub(crate) problems: Problems,
+    pub(crate) defects: Defects,
 }
 
 /// Walks the batches of a file by their lengths.
@@ -65,7 +65,7 @@ pub(crate) fn scan_on(
         read_to: from,
         tail: Tail::None,
         resync: Resync::default(),
-        problems: Problems::default(),
+        defects: Defects::default(),
     };
     let mut at = usize::try_from(from.0).unwrap_or(usize::MAX);
     loop {
@@ -80,15 +80,15 @@ pub(crate) fn scan_on(
             Step::Batch(length) => length,
         };
         let whole = rest.get(..length as usize).unwrap_or_default();
-        let Some(mut entry) = entry(whole, at, buffer, &place, &mut scan.problems) else {
+        let Some(mut entry) = entry(whole, at, buffer, &place, &mut scan.defects) else {
             scan.tail = Tail::Other("its header does not fit its size".into());
             break;
         };
         if !fits(&entry, whole, limits) {
-            scan.problems.push(too_much(&entry, place(), bytes.len()));
+            scan.defects.push(too_much(&entry, place(), bytes.len()));
             return scan;
         }
-        expand(source, &mut entry, whole, path, &place, limits, &mut scan.problems);
+        expand(source, &mut entry, whole, path, &place, limits, &mut scan.defects);
         scan.entries.push(entry);
         at = at.saturating_add(length as usize);
         scan.read_to = Position(at as u64);
@@ -162,13 +162,13 @@ fn fits(entry: &Entry, whole: &[u8], limits: &Limits) -> bool {
 /// Frame version 1, and the key of NoOpRecord.
 const NO_OP: [u8; 2] = [1, 20];
 
-fn too_much(entry: &Entry, place: Place, size: usize) -> Problem {
+fn too_much(entry: &Entry, place: Place, size: usize) -> Defect {
     let left = (size as u64).saturating_sub(entry.position.0);
     let words = format!(
         "the last {left} bytes are not read: the archive exceeds the memory limit; unpack it and open the directory"
     );
     let lost = Lost { records: None, offsets: None, bytes: Some(left) };
-    Problem::new(Code::BatchTooLarge, place.offset(entry.base_offset), words).lost(lost).kafka("has no such limit")
+    Defect::new(Code::BatchTooLarge, place.offset(entry.base_offset), words).lost(lost).kafka("has no such limit")
 }
 
 /// Searches for batches after the unreadable bytes.
@@ -304,7 +304,7 @@ fn entry(
     at: usize,
     buffer: BufferId,
     place: &impl Fn() -> Place,
-    problems: &mut Problems,
+    defects: &mut Defects,
 ) -> Option<Entry> {
     let magic = *whole.get(MAGIC_AT)? as i8;
     let header = if magic < 2 { legacy::parse(whole).ok()? } else { BatchHeader::parse(whole).ok()? };
@@ -321,8 +321,8 @@ fn entry(
             offsets: Some((header.base_offset, header.last_offset())),
             bytes: Some(whole.len() as u64),
         };
-        problems.push(
-            Problem::new(
+        defects.push(
+            Defect::new(
                 Code::CrcMismatch,
                 place().offset(header.base_offset),
                 match (header.base_offset, header.last_offset()) {
@@ -343,8 +343,8 @@ fn entry(
     }
     if magic != 2 {
         flags |= Entry::OTHER_MAGIC;
-        problems.push(
-            Problem::new(
+        defects.push(
+            Defect::new(
                 Code::UnsupportedMagic,
                 place().offset(header.base_offset),
                 format!("a batch of magic {magic}; metadata logs have 2"),
@@ -382,41 +382,41 @@ pub(super) fn batch_at(
     path: &Arc<Path>,
     (position, length): (Position, u64),
     limits: &mut Limits,
-    problems: &mut Problems,
+    defects: &mut Defects,
 ) -> Option<Entry> {
     let at = usize::try_from(position.0).ok()?;
     let end = at.checked_add(usize::try_from(length).ok()?)?;
     let whole = source.bytes(buffer).get(at..end)?;
     let place = || Place::file(Arc::clone(path)).at(position);
-    let mut entry = entry(whole, at, buffer, &place, problems)?;
-    expand(source, &mut entry, whole, path, &place, limits, problems);
+    let mut entry = entry(whole, at, buffer, &place, defects)?;
+    expand(source, &mut entry, whole, path, &place, limits, defects);
     Some(entry)
 }
 
-/// The problem for the tail of a file. `last`: whether no segment follows it; `grows`: whether a running
+/// The defect for the tail of a file. `last`: whether no segment follows it; `grows`: whether a running
 /// node writes to it.
-pub(crate) fn tail_problem(
+pub(crate) fn tail_defect(
     scan: &Scan,
     path: &Arc<Path>,
     size: u64,
     (last, grows): (bool, bool),
     after: Option<Offset>,
-) -> Option<Problem> {
+) -> Option<Defect> {
     let bytes = size.saturating_sub(scan.read_to.0);
     let mut place = Place::file(Arc::clone(path)).at(scan.read_to);
     let mut lost = Lost { records: None, offsets: None, bytes: Some(bytes) };
     if let Some(after) = after {
         place = place.offset(after);
     }
-    let problem = match &scan.tail {
+    let defect = match &scan.tail {
         Tail::None => return None,
         // A segment starts with a batch, so the zeros have replaced data.
         Tail::Zero if scan.read_to.0 == 0 => {
-            Problem::new(Code::ZeroTail, place, format!("the file contains only zeros ({bytes}): its data is lost"))
+            Defect::new(Code::ZeroTail, place, format!("the file contains only zeros ({bytes}): its data is lost"))
                 .severity(Severity::Error)
         }
         Tail::Zero => {
-            Problem::new(Code::ZeroTail, place, counted(bytes, "zero byte at the end", "zero bytes up to the end"))
+            Defect::new(Code::ZeroTail, place, counted(bytes, "zero byte at the end", "zero bytes up to the end"))
         }
         Tail::Cut { base_offset, epoch, missing, records, last_offset, whole } => {
             if let Some(base) = base_offset {
@@ -445,10 +445,10 @@ pub(crate) fn tail_problem(
             if grows {
                 summary.push_str("; this is normal in a copy of a running node");
             }
-            let mut problem = Problem::new(Code::CutBatch, place, summary);
+            let mut defect = Defect::new(Code::CutBatch, place, summary);
             if let Some((base, epoch)) = base_offset.zip(*epoch) {
-                problem.found = Some(format!("the beginning of a batch of offset {base}, epoch {epoch}"));
-                problem.offered = (*whole > 0)
+                defect.found = Some(format!("the beginning of a batch of offset {base}, epoch {epoch}"));
+                defect.offered = (*whole > 0)
                     .then(|| Offered {
                         position: scan.read_to,
                         bytes,
@@ -460,7 +460,7 @@ pub(crate) fn tail_problem(
                     .into_iter()
                     .collect();
             }
-            problem
+            defect
         }
         Tail::Other(why) => {
             let (offers, next) = resync_words(&scan.resync, applied(scan));
@@ -473,7 +473,7 @@ pub(crate) fn tail_problem(
                     next.plus(-1)
                 );
             }
-            Problem::new(Code::NotABatch, place, summary).offered(scan.resync.batches.iter().copied())
+            Defect::new(Code::NotABatch, place, summary).offered(scan.resync.batches.iter().copied())
         }
     };
     let kafka = if last {
@@ -481,8 +481,8 @@ pub(crate) fn tail_problem(
     } else {
         "truncates the segment here at start and deletes all later segments"
     };
-    let problem = problem.lost(lost).kafka(kafka);
-    Some(if last { problem } else { problem.severity(Severity::Error) })
+    let defect = defect.lost(lost).kafka(kafka);
+    Some(if last { defect } else { defect.severity(Severity::Error) })
 }
 
 /// Whether batches found in the tail are applied.

@@ -1,9 +1,9 @@
-//! The small files next to a metadata log. Errors in them are reported as problems and are never fatal.
+//! The small files next to a metadata log. Errors in them are reported as defects and are never fatal.
 
 use super::BatchHeader;
 use crate::error::{Denied, Place};
 use crate::ids::{Epoch, NodeId, Offset, Uuid};
-use crate::problem::{Code, Problem, Problems, Severity};
+use crate::problem::{Code, Defect, Defects, Severity};
 use crate::source::Files;
 use crate::text::properties;
 use serde_json::Value;
@@ -86,9 +86,9 @@ pub enum Unread {
 }
 
 impl MetaProperties {
-    /// Returns `None` if the file is absent or cannot be loaded, and reports a problem in the latter case.
-    pub fn read(path: &Path, problems: &mut Problems) -> Option<Self> {
-        read(&Files::Disk, path, problems, meta_properties)
+    /// Returns `None` if the file is absent or cannot be loaded, and reports a defect in the latter case.
+    pub fn read(path: &Path, defects: &mut Defects) -> Option<Self> {
+        read(&Files::Disk, path, defects, meta_properties)
     }
 
     /// Reads the file from disk or an archive. Returns `None` if it is absent.
@@ -101,9 +101,9 @@ impl MetaProperties {
 }
 
 impl PartitionMetadata {
-    /// Returns `None` if the file is absent or cannot be loaded, and reports a problem in the latter case.
-    pub fn read(path: &Path, problems: &mut Problems) -> Option<Self> {
-        read(&Files::Disk, path, problems, partition_metadata)
+    /// Returns `None` if the file is absent or cannot be loaded, and reports a defect in the latter case.
+    pub fn read(path: &Path, defects: &mut Defects) -> Option<Self> {
+        read(&Files::Disk, path, defects, partition_metadata)
     }
 
     /// Reads the file from disk or an archive. Returns `None` if it is absent.
@@ -129,47 +129,47 @@ impl SideFiles {
     }
 
     /// Reads the side files of a metadata directory.
-    pub(crate) fn of_folder(storage: &Files, folder: &Path, problems: &mut Problems) -> Self {
+    pub(crate) fn of_folder(storage: &Files, folder: &Path, defects: &mut Defects) -> Self {
         let meta = "meta.properties";
-        let own = read(storage, &folder.join(meta), problems, meta_properties);
+        let own = read(storage, &folder.join(meta), defects, meta_properties);
         let above = storage.above(folder).map(|above| above.join(meta));
-        let meta_properties = own.or_else(|| read(storage, &above?, problems, meta_properties));
+        let meta_properties = own.or_else(|| read(storage, &above?, defects, meta_properties));
         match &meta_properties {
-            Some(file) => problems.extend(unusable(file)),
-            None => problems.extend(nameless(storage, folder)),
+            Some(file) => defects.extend(unusable(file)),
+            None => defects.extend(nameless(storage, folder)),
         }
         if let Some(above) = storage.above(folder) {
-            read(storage, &above.join("bootstrap.checkpoint"), problems, bootstrap);
+            read(storage, &above.join("bootstrap.checkpoint"), defects, bootstrap);
         }
         Self {
             meta_properties,
-            quorum_state: read(storage, &folder.join("quorum-state"), problems, quorum_state),
-            leader_epochs: read(storage, &folder.join("leader-epoch-checkpoint"), problems, leader_epochs),
-            partition_metadata: topic_id(storage, folder, problems),
+            quorum_state: read(storage, &folder.join("quorum-state"), defects, quorum_state),
+            leader_epochs: read(storage, &folder.join("leader-epoch-checkpoint"), defects, leader_epochs),
+            partition_metadata: topic_id(storage, folder, defects),
         }
     }
 
     /// Reads the side files of a log directory that has no metadata directory.
-    pub(crate) fn of_log_dir(storage: &Files, log_dir: &Path, problems: &mut Problems) -> Self {
-        read(storage, &log_dir.join("bootstrap.checkpoint"), problems, bootstrap);
+    pub(crate) fn of_log_dir(storage: &Files, log_dir: &Path, defects: &mut Defects) -> Self {
+        read(storage, &log_dir.join("bootstrap.checkpoint"), defects, bootstrap);
         Self {
-            meta_properties: read(storage, &log_dir.join("meta.properties"), problems, meta_properties),
+            meta_properties: read(storage, &log_dir.join("meta.properties"), defects, meta_properties),
             ..Self::default()
         }
     }
 
     /// Reads the side files for a single opened file, if it is in a metadata directory: files next to a stray copy may
     /// be unrelated. For `bootstrap.checkpoint`, reads only `meta.properties`.
-    pub(crate) fn of_file(storage: &Files, path: &Path, problems: &mut Problems) -> Self {
+    pub(crate) fn of_file(storage: &Files, path: &Path, defects: &mut Defects) -> Self {
         let Some(folder) = path.parent() else {
             return Self::default();
         };
         if storage.is_file(&folder.join("quorum-state")) {
-            return Self::of_folder(storage, folder, problems);
+            return Self::of_folder(storage, folder, defects);
         }
         if path.file_name().is_some_and(|n| n == "bootstrap.checkpoint") {
             let path = folder.join("meta.properties");
-            let meta = read(storage, &path, problems, meta_properties);
+            let meta = read(storage, &path, defects, meta_properties);
             return Self { meta_properties: meta, ..Self::default() };
         }
         Self::default()
@@ -178,14 +178,14 @@ impl SideFiles {
 
 /// Reads `partition.metadata` and checks that it has the metadata topic's id.
 // Kafka: UnifiedLog throws InconsistentTopicIdException.
-fn topic_id(storage: &Files, folder: &Path, problems: &mut Problems) -> Option<PartitionMetadata> {
+fn topic_id(storage: &Files, folder: &Path, defects: &mut Defects) -> Option<PartitionMetadata> {
     let path = folder.join("partition.metadata");
-    let file = read(storage, &path, problems, partition_metadata)?;
+    let file = read(storage, &path, defects, partition_metadata)?;
     if file.topic_id != METADATA_TOPIC {
         let words =
             format!("partition.metadata has the topic id {}, which is not the metadata topic's id", file.topic_id);
-        problems.push(
-            Problem::new(Code::SideFileMismatch, Place::file(path.as_path()), words)
+        defects.push(
+            Defect::new(Code::SideFileMismatch, Place::file(path.as_path()), words)
                 .severity(Severity::Error)
                 .values(METADATA_TOPIC.to_string(), file.topic_id.to_string())
                 .kafka("refuses to start: the topic id is not the one it expects"),
@@ -220,15 +220,15 @@ fn parsed<T>(
 fn read<T>(
     storage: &Files,
     path: &Path,
-    problems: &mut Problems,
+    defects: &mut Defects,
     parse: impl FnOnce(Arc<Path>, &[u8]) -> Parsed<T>,
 ) -> Option<T> {
     match parsed(storage, path, parse)? {
         Ok(parsed) => Some(parsed),
         Err(unread) => {
             let name = path.file_name().unwrap_or_default().to_string_lossy();
-            problems.push(match unread {
-                Unread::Denied(denied) => Problem::denied(path, &denied),
+            defects.push(match unread {
+                Unread::Denied(denied) => Defect::denied(path, &denied),
                 Unread::Bad(what) => refused(path, format!("{name} cannot be parsed: {what}")),
             });
             None
@@ -236,25 +236,23 @@ fn read<T>(
     }
 }
 
-/// The problem for a side file that prevents the node from starting.
+/// The defect for a side file that prevents the node from starting.
 // Kafka: FileQuorumStateStore, CheckpointFile, PartitionMetadataFile and MetaPropertiesEnsemble all throw.
-fn refused(path: &Path, words: String) -> Problem {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let problem = Problem::new(Code::BadSideFile, Place::file(path), words).kafka("refuses to start");
-    if name == "meta.properties" { problem.step(IDENTITY) } else { problem }
+fn refused(path: &Path, words: String) -> Defect {
+    Defect::new(Code::BadSideFile, Place::file(path), words).kafka("refuses to start")
 }
 
 /// Reports a missing `meta.properties` if other files show that this is a complete log directory.
 // Kafka: KafkaRaftServer.initializeLogDirs: "No readable meta.properties files found".
-fn nameless(storage: &Files, folder: &Path) -> Problems {
-    let mut problems = Problems::default();
+fn nameless(storage: &Files, folder: &Path) -> Defects {
+    let mut defects = Defects::default();
     let Some(above) = storage.above(folder) else {
-        return problems;
+        return defects;
     };
     let path = above.join("meta.properties");
     let is_there = storage.is_file(&path) || storage.is_file(&folder.join("meta.properties"));
     if is_there {
-        return problems;
+        return defects;
     }
     let whole = OF_LOG_DIRS.iter().find(|name| storage.is_file(&above.join(name)));
     let replica = || {
@@ -275,10 +273,9 @@ fn nameless(storage: &Files, folder: &Path) -> Problems {
     let beside = whole.copied().or_else(|| replica().then_some("partitions of topics"));
     if let Some(beside) = beside {
         let words = format!("the log directory has no meta.properties, but it has {beside}");
-        problems
-            .push(Problem::new(Code::NoIdentity, Place::file(path), words).kafka("refuses to start").step(IDENTITY));
+        defects.push(Defect::new(Code::NoIdentity, Place::file(path), words).kafka("refuses to start"));
     }
-    problems
+    defects
 }
 
 /// Files that a log directory has but a metadata-only copy would not.
@@ -310,27 +307,23 @@ const METADATA_VERSION: &[u8] = b"metadata.version";
 /// Reports a `meta.properties` that parses but would still prevent the node from starting.
 // Kafka: KafkaRaftServer.initializeLogDirs: "node ID not found"; MetaPropertiesEnsemble.verify: "cluster ID not
 // found", "Invalid reserved directory ID".
-fn unusable(file: &MetaProperties) -> Problems {
-    let mut problems = Problems::default();
+fn unusable(file: &MetaProperties) -> Defects {
+    let mut defects = Defects::default();
     // Version 1 already fails to parse without it.
     if file.node_id.is_none() {
         let words = "meta.properties (version 0) has no broker.id";
-        problems.push(refused(&file.path, words.to_owned()));
+        defects.push(refused(&file.path, words.to_owned()));
     }
     if file.cluster_id.is_none() {
         let words = "meta.properties has no cluster.id";
-        problems.push(refused(&file.path, words.to_owned()));
+        defects.push(refused(&file.path, words.to_owned()));
     }
     if let Some(id) = file.directory_id.filter(Uuid::is_reserved) {
         let words = format!("meta.properties has the directory.id {id}, which is reserved");
-        problems.push(refused(&file.path, words));
+        defects.push(refused(&file.path, words));
     }
-    problems
+    defects
 }
-
-/// What to do without a readable `meta.properties`.
-const IDENTITY: &str = "recreate meta.properties with version=1, this node's node.id, the cluster.id of another node, \
-     and the directory.id from its registration or the voter set";
 
 /// The message for an empty side file.
 pub(crate) const EMPTY: &str = "it is empty (0 bytes)";
@@ -494,7 +487,7 @@ pub(crate) const METADATA_TOPIC: Uuid = Uuid::UNASSIGNED;
 /// The topic id in a directory's `partition.metadata`, if readable.
 pub(crate) fn partition_id(storage: &Files, folder: &Path) -> Option<Uuid> {
     let path = folder.join("partition.metadata");
-    read(storage, &path, &mut Problems::default(), partition_metadata).map(|p| p.topic_id)
+    read(storage, &path, &mut Defects::default(), partition_metadata).map(|p| p.topic_id)
 }
 
 // Kafka: PartitionMetadataFile relies on line order and ignores the key names.

@@ -2,12 +2,12 @@
 
 use super::batch::{BatchHeader, CRC_FROM, HEADER};
 use super::file::LogFile;
-use super::record::{Frame, Record, RecordFault, RecordProblem, Records};
+use super::record::{Frame, Record, RecordDefect, RecordFault, Records};
 use super::{Log, legacy};
 use crate::bytes::crc32c;
 use crate::error::Place;
 use crate::ids::{Epoch, Offset, Position, Timestamp};
-use crate::problem::{Code, Lost, Problem, Problems};
+use crate::problem::{Code, Defect, Defects, Lost};
 use crate::source::{BufferId, Source};
 use std::path::Path;
 use std::sync::Arc;
@@ -231,54 +231,54 @@ impl<'a> Batch<'a> {
         Origin { file: Arc::clone(&self.file.path), position, offset, epoch, time, in_checkpoint }
     }
 
-    /// Returns a problem if the batch is empty, which no metadata writer produces.
+    /// Returns a defect if the batch is empty, which no metadata writer produces.
     // Kafka: RecordsIterator, "Batch must contain at least one record".
-    pub fn without_records(&self) -> Option<Problem> {
+    pub fn without_records(&self) -> Option<Defect> {
         let bare = self.header.count == 0 && self.bytes().len() as u64 == HEADER;
         bare.then(|| {
             let lost = Lost { records: Some(0), offsets: None, bytes: None };
             let words = "a batch without records";
-            Problem::new(Code::RecordCountMismatch, self.place(), words)
+            Defect::new(Code::RecordCountMismatch, self.place(), words)
                 .lost(lost)
                 .kafka("its Raft reader stops at this batch")
         })
     }
 
-    /// Converts a record fault to a problem.
-    pub fn fault(&self, fault: &RecordFault) -> Problem {
+    /// Converts a record fault to a defect.
+    pub fn fault(&self, fault: &RecordFault) -> Defect {
         let code = match fault.what {
-            RecordProblem::TooFew { .. } | RecordProblem::Leftover(_) | RecordProblem::NegativeCount(_) => {
+            RecordDefect::TooFew { .. } | RecordDefect::Leftover(_) | RecordDefect::NegativeCount(_) => {
                 Code::RecordCountMismatch
             }
-            RecordProblem::NotInflated => Code::BadCompression,
+            RecordDefect::NotInflated => Code::BadCompression,
             _ => Code::BadRecordFrame,
         };
         let position = if self.is_inflated() { self.entry.position } else { fault.at };
-        let leftover = matches!(fault.what, RecordProblem::Leftover(_));
+        let leftover = matches!(fault.what, RecordDefect::Leftover(_));
         let index = if leftover { 0 } else { fault.index };
         let offset = self.header.base_offset.plus(i64::from(index));
         let place = Place::file(Arc::clone(&self.file.path)).at(position).offset(offset);
         let records = match fault.what {
-            RecordProblem::Frame(_) | RecordProblem::FrameLeftover(_) => Some(1),
-            RecordProblem::Leftover(_) => None,
+            RecordDefect::Frame(_) | RecordDefect::FrameLeftover(_) => Some(1),
+            RecordDefect::Leftover(_) => None,
             _ => u64::try_from(i64::from(self.header.count).saturating_sub(fault.index.into())).ok(),
         };
         let bytes = match fault.what {
-            RecordProblem::Leftover(bytes) => Some(bytes),
+            RecordDefect::Leftover(bytes) => Some(bytes),
             _ => fault.length.map(u64::from),
         };
         let lost = Lost { records, offsets: None, bytes };
         let words = format!("in the batch at byte {}: {fault}", self.entry.position);
-        let problem = Problem::new(code, place, words);
+        let defect = Defect::new(code, place, words);
         // Kafka: RecordsIterator reads the declared number of records, and requires at least one.
         if leftover && fault.index > 0 {
-            return problem.kafka("reads only the declared number of records");
+            return defect.kafka("reads only the declared number of records");
         }
-        problem.lost(lost).kafka("its Raft reader stops at this batch")
+        defect.lost(lost).kafka("its Raft reader stops at this batch")
     }
 
     /// Checks the frames of all records.
-    pub fn check_records(&self, problems: &mut Problems) {
+    pub fn check_records(&self, defects: &mut Defects) {
         // These batches cannot be fully parsed, and are already reported.
         if self.entry.is(Entry::OTHER_MAGIC) || self.entry.is(Entry::ABSENT) || self.entry.is(Entry::CUT) {
             return;
@@ -286,20 +286,20 @@ impl<'a> Batch<'a> {
         let mut index = 0i64;
         for record in self.records() {
             match record {
-                Ok(record) => self.check_record(index, &record, problems),
-                Err(fault) => problems.push(self.fault(&fault)),
+                Ok(record) => self.check_record(index, &record, defects),
+                Err(fault) => defects.push(self.fault(&fault)),
             }
             index = index.saturating_add(1);
         }
-        self.check_span(problems);
+        self.check_span(defects);
     }
 
     /// Checks the offset delta and form of the batch's `index`th record.
-    pub fn check_record(&self, index: i64, record: &Record<'_>, problems: &mut Problems) {
+    pub fn check_record(&self, index: i64, record: &Record<'_>, defects: &mut Defects) {
         if i64::from(record.offset_delta()) != index {
             let found = record.offset_delta().to_string();
-            problems.push(
-                Problem::new(
+            defects.push(
+                Defect::new(
                     Code::BadRecordFrame,
                     self.record_place(record),
                     format!("record {index} of the batch has offset delta {found}"),
@@ -309,20 +309,20 @@ impl<'a> Batch<'a> {
             );
         }
         if let Some(form) = self.unexpected_form(record) {
-            problems.push(
-                Problem::new(Code::UnexpectedRecordForm, self.record_place(record), format!("a record with {form}"))
+            defects.push(
+                Defect::new(Code::UnexpectedRecordForm, self.record_place(record), format!("a record with {form}"))
                     .kafka("its Raft reader stops here"),
             );
         }
     }
 
     /// Checks that the header's offset range matches its record count.
-    pub fn check_span(&self, problems: &mut Problems) {
+    pub fn check_span(&self, defects: &mut Defects) {
         // A batch without records may span offsets only in a compacted topic.
         let spanned = i64::from(self.header.last_offset_delta).saturating_add(1);
         if spanned != i64::from(self.header.count) {
-            problems.push(
-                Problem::new(
+            defects.push(
+                Defect::new(
                     Code::RecordCountMismatch,
                     self.place(),
                     format!("{} records declared for {spanned} offsets", self.header.count),

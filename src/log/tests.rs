@@ -25,10 +25,10 @@ pub(super) const FOOTER: [u8; 75] = [
 ];
 
 use super::writer::{BatchWriter, CheckpointWriter, checkpoint_name, control_key, seal, segment_name};
-use super::{BatchHeader, Codec, FileKind, Log, Options, RecordProblem};
+use super::{BatchHeader, Codec, FileKind, Log, Options, RecordDefect};
 use crate::error::ErrorKind;
 use crate::ids::{Epoch, Offset, Position, Timestamp};
-use crate::problem::{Code, Problem, Severity};
+use crate::problem::{Code, Defect, Severity};
 use std::path::{Path, PathBuf};
 
 mod continuity;
@@ -88,11 +88,11 @@ impl Folder {
 }
 
 fn codes(log: &Log) -> Vec<Code> {
-    log.problems().kept().iter().map(|f| f.code).collect()
+    log.defects().kept().iter().map(|f| f.code).collect()
 }
 
-fn only(log: &Log) -> Problem {
-    match log.problems().kept() {
+fn only(log: &Log) -> Defect {
+    match log.defects().kept() {
         [one] => one.clone(),
         more => panic!("one problem expected: {more:#?}"),
     }
@@ -148,7 +148,7 @@ fn records_and_their_origin() {
     assert_eq!((origin.offset, origin.epoch, origin.time), (Offset(5), Epoch(7), TIME));
     assert_eq!(origin.position, record.reference().position());
     assert!(!origin.in_checkpoint);
-    assert!(log.problems().is_empty() && log.check_records().is_empty());
+    assert!(log.defects().is_empty() && log.check_records().is_empty());
 }
 
 #[test]
@@ -164,9 +164,9 @@ fn headers_keys_and_times_are_read_and_reported() {
     let headers: Vec<_> = record.headers().collect();
     assert_eq!(headers, [(&b"a"[..], Some(&b"b"[..])), (&b"c"[..], None)]);
     assert_eq!(log.record(record.reference()).unwrap().key(), Some(&b"k"[..]));
-    let problems = log.check_records();
-    assert_eq!(problems.kept()[0].code, Code::UnexpectedRecordForm);
-    assert_eq!(problems.kept()[0].place.offset, Some(Offset(6)));
+    let defects = log.check_records();
+    assert_eq!(defects.kept()[0].code, Code::UnexpectedRecordForm);
+    assert_eq!(defects.kept()[0].place.offset, Some(Offset(6)));
 }
 
 #[test]
@@ -208,7 +208,7 @@ fn a_batch_beyond_the_limit_is_not_inflated() {
     let log = Log::open(folder.path(), &options).unwrap();
     assert_eq!(only(&log).code, Code::BatchTooLarge);
     let fault = log.batches().last().unwrap().records().next().unwrap().unwrap_err();
-    assert_eq!(fault.what, RecordProblem::NotInflated);
+    assert_eq!(fault.what, RecordDefect::NotInflated);
 }
 
 #[test]
@@ -216,9 +216,9 @@ fn an_unknown_codec_and_bad_compression() {
     for codec in [4, 5] {
         let mut bytes = segment(0, 1);
         BatchWriter::new(Offset(6), Epoch(1), TIME).record(None, Some(NO_OP)).attributes(codec).write(&mut bytes);
-        let problem = only(&of_segment(bytes));
-        assert_eq!(problem.code, Code::BadCompression);
-        assert_eq!(problem.place.offset, Some(Offset(6)));
+        let defect = only(&of_segment(bytes));
+        assert_eq!(defect.code, Code::BadCompression);
+        assert_eq!(defect.place.offset, Some(Offset(6)));
     }
 }
 
@@ -230,9 +230,9 @@ fn a_bad_crc_marks_the_batch_and_reading_goes_on() {
     let log = of_segment(bytes);
     let trusted: Vec<_> = log.batches().map(|b| b.is_trusted()).collect();
     assert_eq!(trusted, [true, false, true]);
-    let problem = only(&log);
-    assert_eq!(problem.code, Code::CrcMismatch);
-    assert_eq!(problem.lost.unwrap().offsets, Some((Offset(2), Offset(3))));
+    let defect = only(&log);
+    assert_eq!(defect.code, Code::CrcMismatch);
+    assert_eq!(defect.lost.unwrap().offsets, Some((Offset(2), Offset(3))));
     assert_eq!(log.log_end(), Some(Offset(6)));
 }
 
@@ -242,10 +242,10 @@ fn a_cut_last_batch_is_a_warning_with_what_is_known() {
     let last = bytes.len() / 3 * 2;
     let cut = |left: usize| only(&of_segment(&bytes[..last + left]));
     let lost = |left: usize| {
-        let problem = cut(left);
-        assert_eq!((problem.code, problem.severity), (Code::CutBatch, Severity::Warning));
-        assert_eq!(problem.place.position, Some(Position(last as u64)));
-        let lost = problem.lost.unwrap();
+        let defect = cut(left);
+        assert_eq!((defect.code, defect.severity), (Code::CutBatch, Severity::Warning));
+        assert_eq!(defect.place.position, Some(Position(last as u64)));
+        let lost = defect.lost.unwrap();
         assert_eq!(lost.bytes, Some(left as u64));
         (lost.records, lost.offsets)
     };
@@ -259,9 +259,9 @@ fn a_cut_last_batch_is_a_warning_with_what_is_known() {
 fn a_cut_before_a_later_segment_is_an_error_with_the_offsets_lost() {
     let bytes = segment(0, 1);
     let log = Folder::new().segment(0, &bytes[..bytes.len() - 10]).segment(6, segment(6, 1)).open();
-    let problem = only(&log);
-    assert_eq!((problem.code, problem.severity), (Code::CutBatch, Severity::Error));
-    assert_eq!(problem.lost.unwrap().offsets, Some((Offset(4), Offset(5))));
+    let defect = only(&log);
+    assert_eq!((defect.code, defect.severity), (Code::CutBatch, Severity::Error));
+    assert_eq!(defect.lost.unwrap().offsets, Some((Offset(4), Offset(5))));
     assert_eq!(log.log_end(), Some(Offset(12)));
 }
 
@@ -270,16 +270,16 @@ fn zeros_at_the_end_are_a_tail_and_before_a_batch_a_hole() {
     let sound = segment(0, 1);
     let tail = |zeros: usize| [sound.clone(), vec![0; zeros]].concat();
     for zeros in [1, 10, 17, 18, 4096] {
-        let problem = only(&of_segment(tail(zeros)));
-        assert_eq!((problem.code, problem.severity), (Code::ZeroTail, Severity::Warning));
-        assert_eq!(problem.lost.unwrap().bytes, Some(zeros as u64));
+        let defect = only(&of_segment(tail(zeros)));
+        assert_eq!((defect.code, defect.severity), (Code::ZeroTail, Severity::Warning));
+        assert_eq!(defect.lost.unwrap().bytes, Some(zeros as u64));
     }
     let hole = [tail(4096), batch(9, 1, &[NO_OP])].concat();
     let left = (hole.len() - sound.len()) as u64;
-    let problem = only(&of_segment(hole));
-    assert_eq!(problem.code, Code::NotABatch);
-    assert_eq!(problem.lost.unwrap().bytes, Some(left));
-    assert_eq!(problem.offered[0].offsets, (Offset(9), Offset(9)));
+    let defect = only(&of_segment(hole));
+    assert_eq!(defect.code, Code::NotABatch);
+    assert_eq!(defect.lost.unwrap().bytes, Some(left));
+    assert_eq!(defect.offered[0].offsets, (Offset(9), Offset(9)));
 }
 
 #[test]
@@ -314,10 +314,10 @@ fn a_hole_is_bridged_by_the_next_segment() {
     let second = bytes.len() / 3;
     bytes[second..].fill(0xee);
     let log = Folder::new().segment(0, bytes).segment(6, segment(6, 1)).open();
-    let problem = only(&log);
-    assert_eq!(problem.code, Code::NotABatch);
-    assert_eq!(problem.place.offset, Some(Offset(2)));
-    assert_eq!(problem.lost.unwrap().offsets, Some((Offset(2), Offset(5))));
+    let defect = only(&log);
+    assert_eq!(defect.code, Code::NotABatch);
+    assert_eq!(defect.place.offset, Some(Offset(2)));
+    assert_eq!(defect.lost.unwrap().offsets, Some((Offset(2), Offset(5))));
     assert_eq!(log.batches().filter(|b| b.is_trusted()).count(), 4);
 }
 
@@ -326,8 +326,8 @@ fn a_length_that_is_too_great_is_no_cut() {
     let mut bytes = segment(0, 1);
     let second = bytes.len() / 3;
     bytes[second + 9] = 1; // 65536 bytes more
-    let problem = only(&of_segment(bytes));
-    assert_eq!((problem.code, problem.severity), (Code::NotABatch, Severity::Error));
+    let defect = only(&of_segment(bytes));
+    assert_eq!((defect.code, defect.severity), (Code::NotABatch, Severity::Error));
 }
 
 #[test]
@@ -409,7 +409,7 @@ fn a_record_that_does_not_fit_its_length_is_skipped() {
     let batch = log.batches().next().unwrap();
     let mut records = batch.records();
     let fault = records.next().unwrap().unwrap_err();
-    assert_eq!((fault.at, fault.what), (Position(61), RecordProblem::FrameLeftover(2)));
+    assert_eq!((fault.at, fault.what), (Position(61), RecordDefect::FrameLeftover(2)));
     assert_eq!(records.next().unwrap().unwrap().offset(), Offset(1));
     assert!(records.next().is_none());
 }
@@ -437,7 +437,7 @@ fn every_cut_and_every_bit_flip_is_survived() {
         let _ = std::fs::remove_file(&file);
         std::fs::write(&file, bytes).unwrap();
         let log = Log::open(&metadata, &Options::default()).unwrap();
-        let mut all = log.problems().clone();
+        let mut all = log.defects().clone();
         all.extend(log.check_records());
         for batch in log.batches() {
             for record in batch.records().flatten() {
@@ -447,16 +447,16 @@ fn every_cut_and_every_bit_flip_is_survived() {
         (log.files()[0].read_to(), all)
     };
     for cut in 0..sound {
-        let (read_to, problems) = read(&bytes[..cut]);
+        let (read_to, defects) = read(&bytes[..cut]);
         // The first bytes of an offset are zeros.
         let tail = [Code::CutBatch, Code::ZeroTail];
-        let found = problems.kept().iter().any(|f| tail.contains(&f.code));
+        let found = defects.kept().iter().any(|f| tail.contains(&f.code));
         assert_eq!(found, read_to.0 < cut as u64, "cut at {cut}");
     }
     for bit in 0..sound * 8 {
         bytes[bit / 8] ^= 1 << (bit % 8);
-        let (_, problems) = read(&bytes);
-        assert!(!problems.is_empty(), "a flip of bit {bit} goes unseen");
+        let (_, defects) = read(&bytes);
+        assert!(!defects.is_empty(), "a flip of bit {bit} goes unseen");
         bytes[bit / 8] ^= 1 << (bit % 8);
     }
 }

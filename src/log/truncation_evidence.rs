@@ -6,7 +6,7 @@ use super::misnamed;
 use super::side_files::SideFiles;
 use crate::error::Place;
 use crate::ids::Offset;
-use crate::problem::{Code, Lost, Problem, Problems, Severity};
+use crate::problem::{Code, Defect, Defects, Lost, Severity};
 use crate::source::Files;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -50,7 +50,7 @@ impl Traces {
         checkpoint: Option<&Opened>,
         segments: &[Opened],
         beside: &SideFiles,
-        problems: &mut Problems,
+        defects: &mut Defects,
     ) {
         let bases = segments.iter().filter_map(|file| match file.kind {
             FileKind::Segment { base } => Some(base),
@@ -76,15 +76,15 @@ impl Traces {
             _ => "silently opens what is there, and forgets that there was more".to_owned(),
         };
         let mut tell = |file: &Path, words: String, lost: Option<Lost>| {
-            let mut problem = Problem::new(Code::MissingEnd, Place::file(file), words);
+            let mut defect = Defect::new(Code::MissingEnd, Place::file(file), words);
             if let Some((path, right)) = misnamed::behind(storage, folder, end) {
-                problem = problem.misnamed(&path, &right);
+                defect = defect.misnamed(&path, &right);
             }
             if lost.is_none() && !is_gone {
-                problem = problem.severity(Severity::Warning);
+                defect = defect.severity(Severity::Warning);
             }
-            problem.lost = lost;
-            problems.push(problem.kafka(kafka.clone()));
+            defect.lost = lost;
+            defects.push(defect.kafka(kafka.clone()));
         };
         let epochs = beside.leader_epochs.as_ref();
         let epoch = epochs.and_then(|file| Some((file.entries.last()?.1, file.path.to_path_buf())));

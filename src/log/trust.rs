@@ -17,7 +17,7 @@ use crate::source::{BufferId, Source};
 use std::path::Path;
 use std::sync::Arc;
 
-/// Which parts of a damaged log are applied. The same problems are reported in every mode.
+/// Which parts of a damaged log are applied. The same defects are reported in every mode.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Trust {
     /// Batches with a valid CRC that are reachable from the start of a segment, even after damage.
@@ -56,8 +56,8 @@ pub(super) fn read_tail(source: &Source, buffer: BufferId, path: &Arc<Path>, lim
             };
             for offered in found {
                 let range = (offered.position, offered.bytes);
-                let problems = &mut scan.problems;
-                if let Some(mut entry) = batch_at(source, buffer, path, range, limits, problems) {
+                let defects = &mut scan.defects;
+                if let Some(mut entry) = batch_at(source, buffer, path, range, limits, defects) {
                     entry.flags |= Entry::OFFERED;
                     scan.entries.push(entry);
                 }
@@ -184,7 +184,7 @@ impl Log {
             }
         };
         let is_ahead = |(code, ..): (Code, _, _)| code == Code::SnapshotAhead;
-        if self.problems.counts().any(is_ahead) {
+        if self.defects.counts().any(is_ahead) {
             words.push_str("; then it drops the log for the snapshot, which is ahead of it");
         }
         if let Some(checkpoint) = self.checkpoint()

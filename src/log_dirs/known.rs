@@ -3,7 +3,7 @@
 use crate::ids::{Offset, Uuid};
 use crate::image::{Change, State};
 use crate::log::{Log, Origin};
-use crate::problem::{Code, Problem, Severity};
+use crate::problem::{Code, Defect, Severity};
 use std::collections::HashMap;
 use std::sync::Arc;
 
@@ -49,7 +49,7 @@ impl Known {
     }
 
     /// The error that reports missing records, which may contain topics.
-    pub fn missing(&self) -> Option<&Problem> {
+    pub fn missing(&self) -> Option<&Defect> {
         self.state.image().log().missing().filter(|problem| problem.severity == Severity::Error)
     }
 
@@ -63,7 +63,7 @@ impl Known {
 fn is_whole(state: &State) -> bool {
     let log = state.image().log();
     let first = log.batches().next();
-    let is_cut = log.problems().counts().any(|(code, ..)| code == Code::CutBatch);
+    let is_cut = log.defects().counts().any(|(code, ..)| code == Code::CutBatch);
     if is_cut || log.missing().is_some() || state.open_transaction().is_some() {
         return false;
     }

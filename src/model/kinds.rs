@@ -387,7 +387,7 @@ pub fn find<'a>(state: &'a State, id: &Id) -> Option<Part<'a>> {
         Id::File(n) => Part::File(image.log().files().get(*n)?),
         Id::IgnoredFile(n) => Part::IgnoredFile(image.log().passed_over().get(*n)?),
         Id::SideFile(_) => Part::Derived,
-        Id::Problem(n) => Part::Problem(state.problems().kept().get(*n)?),
+        Id::Problem(n) => Part::Problem(state.defects().kept().get(*n)?, state.diagnosed().get(*n)),
         Id::Voter(id) if image.quorum().voters().is_none() => {
             let leader_change = image.quorum().leaders().last().map(|leader| leader.record);
             image.quorum().voter_ids().contains(&NodeId(*id)).then_some(Part::StaticVoter(leader_change))?
@@ -451,7 +451,7 @@ pub fn ids(state: &State, kind: Kind) -> Vec<Id> {
     let image = state.image();
     match kind {
         Kind::Transaction => (0..state.transactions().len()).map(Id::Transaction).collect(),
-        Kind::Problem => (0..state.problems().kept().len()).map(Id::Problem).collect(),
+        Kind::Problem => (0..state.defects().kept().len()).map(Id::Problem).collect(),
         Kind::File => {
             let read = (0..image.log().files().len()).map(Id::File);
             let side = SideFile::ALL.into_iter().filter(|file| file.content(image.log().side_files()).is_some());

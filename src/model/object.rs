@@ -6,7 +6,7 @@ use crate::image::{
     Transaction, Voter,
 };
 use crate::log::{IgnoredFile, Log, LogFile, Origin};
-use crate::problem::Problem;
+use crate::problem::{Defect, Problem};
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 use std::cell::OnceCell;
@@ -39,7 +39,7 @@ pub enum Part<'a> {
     Transaction(&'a Transaction),
     File(&'a LogFile),
     IgnoredFile(&'a IgnoredFile),
-    Problem(&'a Problem),
+    Problem(&'a Defect, Option<&'a Problem>),
     /// No stored data: everything is derived from other objects.
     Derived,
 }
@@ -57,7 +57,7 @@ impl Part<'_> {
             Part::Topic(topic) => Some(topic.record()),
             Part::Partition(_, partition) => Some(partition.last()),
             Part::Transaction(transaction) => Some(transaction.begin),
-            Part::Provenance(_) | Part::Derived | Part::Problem(_) => None,
+            Part::Provenance(_) | Part::Derived | Part::Problem(..) => None,
             Part::File(_) | Part::IgnoredFile(_) => None,
         }
     }

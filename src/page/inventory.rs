@@ -215,11 +215,11 @@ fn quorum(image: &Image) -> Vec<Row> {
 fn features(state: &State) -> String {
     let features = state.image().features();
     let level = |level: i16| format!("{} ({level})", level_name(level));
-    let is_missing = state.problems().counts().any(|(code, ..)| code == Code::NoMetadataVersion);
+    let is_missing = state.defects().counts().any(|(code, ..)| code == Code::NoMetadataVersion);
     let has_data = [state.checkpoint_tally(), state.log_tally()].iter().any(|tally| tally.metadata().next().is_some());
     let version = match (
         features.metadata_version(),
-        formatted_level(state).filter(|_| !has_data && !state.problems().is_damaged()),
+        formatted_level(state).filter(|_| !has_data && !state.defects().is_damaged()),
     ) {
         (Some((own, _)), _) => level(own),
         _ if is_missing => "not recorded: Kafka 3.x assumes 3.0-IV1 (1), a controller of 4.x stops on it".to_owned(),

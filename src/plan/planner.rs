@@ -619,7 +619,7 @@ fn lacks_replicas(Cause { problem, .. }: &Cause) -> bool {
 /// The last offset that a node has, or is known to have had.
 fn last_known_offset(node: &Node) -> Option<Offset> {
     let lost =
-        node.problems().kept().iter().filter(|problem| problem.code == Code::MissingEnd || problem.effect.is_some());
+        node.defects().kept().iter().filter(|problem| problem.code == Code::MissingEnd || problem.effect.is_some());
     let lost = lost.filter_map(|problem| Some(problem.lost.as_ref()?.offsets?.1));
     lost.chain([node.log_end().1.plus(-1)]).max().filter(|offset| *offset >= Offset(0))
 }

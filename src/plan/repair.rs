@@ -69,12 +69,12 @@ fn propose(problem: &Problem, node: &Node) -> Option<FileEdit> {
 
 fn loses_nothing(before: &Node, after: &Node) -> bool {
     let has_error = |node: &Node, code| {
-        node.problems().counts().any(|(own, severity, _)| (own, severity) == (code, Severity::Error))
+        node.defects().counts().any(|(own, severity, _)| (own, severity) == (code, Severity::Error))
     };
     let is_new = |(code, severity, _)| severity == Severity::Error && !has_error(before, code);
     let is_complete = after.log.missing().is_none_or(|problem| problem.code == Code::MissingEnd);
     after.contiguous_end() >= before.contiguous_end()
-        && !after.problems().counts().any(is_new)
+        && !after.defects().counts().any(is_new)
         && (is_complete || !Startup::predict(after).log_fails())
 }
 

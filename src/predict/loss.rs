@@ -156,12 +156,12 @@ impl Loss {
 /// The ranges of offsets that a node once had, and that cannot be read there any more.
 fn unread_ranges(node: &Node, has_damaged_header: bool) -> impl Iterator<Item = (Offset, Offset)> {
     let is_segment = |file: &std::path::Path| node.log.segments().iter().any(|segment| **segment.path() == *file);
-    let problems = node.problems().kept().iter().filter(move |problem| {
-        let is_in_log = problem.code == Code::MissingEnd || problem.place.file.as_deref().is_some_and(is_segment);
-        let is_apparent = has_damaged_header && problem.code == Code::OffsetGap;
-        problem.severity == Severity::Error && problem.code.is_damage() && is_in_log && !is_apparent
+    let defects = node.defects().kept().iter().filter(move |defect| {
+        let is_in_log = defect.code == Code::MissingEnd || defect.place.file.as_deref().is_some_and(is_segment);
+        let is_apparent = has_damaged_header && defect.code == Code::OffsetGap;
+        defect.severity == Severity::Error && defect.code.is_damage() && is_in_log && !is_apparent
     });
-    problems.filter_map(|problem| problem.lost.as_ref()?.offsets)
+    defects.filter_map(|defect| defect.lost.as_ref()?.offsets)
 }
 
 /// What administrators set in a node's records from offset `from` on, as `topic:orders`, sorted. Topics that `other`

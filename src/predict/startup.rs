@@ -1,4 +1,4 @@
-//! Predicts what Kafka would do with a node's metadata at its next start, given all its problems together.
+//! Predicts what Kafka would do with a node's metadata at its next start, given all its defects together.
 
 use super::{read_loop, reapplied_records};
 use crate::error::Place;
@@ -6,8 +6,9 @@ use crate::evidence::{LogEnd, Node};
 use crate::ids::{Epoch, Offset, Position};
 use crate::image::State;
 use crate::log::{Batch, FileKind, Log, LogFile};
-use crate::problem::{Code, Lost, Problem, Problems, Severity, StartupEffect};
+use crate::problem::{Code, Defect, Defects, Lost, Severity, StartupEffect};
 use serde::Serialize;
+use std::borrow::Borrow;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -25,7 +26,7 @@ pub struct Startup {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct StartupEvent {
     pub effect: StartupEffect,
-    /// The kind of problem that leads to it.
+    /// The kind of defect that leads to it.
     pub code: Code,
     #[serde(skip)]
     pub place: Place,
@@ -37,8 +38,8 @@ pub struct StartupEvent {
 }
 
 impl StartupEvent {
-    fn new(effect: StartupEffect, problem: &Problem, description: impl Into<String>) -> Self {
-        Self { effect, code: problem.code, place: problem.place.clone(), description: description.into(), lost: None }
+    fn new(effect: StartupEffect, defect: &Defect, description: impl Into<String>) -> Self {
+        Self { effect, code: defect.code, place: defect.place.clone(), description: description.into(), lost: None }
     }
 
     /// Whether the node does not come up, or comes up without a part of its state, because of its metadata directory.
@@ -51,7 +52,7 @@ impl StartupEvent {
 
 impl Startup {
     pub fn predict(node: &Node) -> Self {
-        let events = startup_events(&node.log, node.problems());
+        let events = startup_events(&node.log, node.defects());
         let (epoch, mut end) = match node.log.recovery() {
             Some(Ok(recovery)) if node.log.until().is_none() => (recovery.epoch, recovery.end),
             _ => node.log_end(),
@@ -85,18 +86,18 @@ impl Startup {
             .fold(self.log_end.1, Offset::min)
     }
 
-    /// The events that keep the node from starting, or cost it records. `problems` are those of its files.
-    pub fn blockers<'a>(&'a self, problems: &'a Problems) -> impl Iterator<Item = &'a StartupEvent> {
+    /// The events that keep the node from starting, or cost it records. `defects` are those of its files.
+    pub fn blockers<'a>(&'a self, defects: &'a [impl Borrow<Defect>]) -> impl Iterator<Item = &'a StartupEvent> {
         self.events.iter().filter(|event| {
-            let mut here = problems.kept().iter().filter(|problem| problem.place == event.place).peekable();
+            let mut here = defects.iter().map(Borrow::borrow).filter(|defect| defect.place == event.place).peekable();
             match event.effect {
                 StartupEffect::Truncates => event.lost.is_some(),
-                StartupEffect::DropsLog => event.lost.is_some() || here.any(|problem| problem.lost.is_some()),
+                StartupEffect::DropsLog => event.lost.is_some() || here.any(|defect| defect.lost.is_some()),
                 // Below error severity, only some releases stop.
                 StartupEffect::FailsAtRecord => {
-                    here.peek().is_none() || here.any(|problem| problem.severity == Severity::Error)
+                    here.peek().is_none() || here.any(|defect| defect.severity == Severity::Error)
                 }
-                // The problem itself already reports this.
+                // The defect itself already reports this.
                 StartupEffect::StartsEmpty => false,
                 _ => true,
             }
@@ -104,42 +105,42 @@ impl Startup {
     }
 }
 
-/// Returns what Kafka would do with a log that has these problems, in order.
+/// Returns what Kafka would do with a log that has these defects, in order.
 // Kafka: KafkaRaftLog.createLog and recoverSnapshots, then RecordsSnapshotReader and RecordsIterator.
-pub fn startup_events(log: &Log, problems: &Problems) -> Vec<StartupEvent> {
+pub fn startup_events(log: &Log, defects: &Defects) -> Vec<StartupEvent> {
     // A single segment cannot predict a start: the earlier files may still be on the node.
-    if problems.is_empty() || problems.counts().any(|(code, ..)| code == Code::HistoryMissing) {
+    if defects.is_empty() || defects.counts().any(|(code, ..)| code == Code::HistoryMissing) {
         return Vec::new();
     }
-    let refusals = problems.kept().iter().filter(|problem| is_refused(log, problem));
+    let refusals = defects.kept().iter().filter(|defect| is_refused(log, defect));
     let mut events: Vec<_> =
-        refusals.map(|problem| StartupEvent::new(StartupEffect::Refuses, problem, "refuses to start")).collect();
+        refusals.map(|defect| StartupEvent::new(StartupEffect::Refuses, defect, "refuses to start")).collect();
     for effect in [StartupEffect::Hangs, StartupEffect::SwapsSegment] {
-        events.extend(problems.kept().iter().filter(|problem| problem.effect == Some(effect)).map(|problem| {
-            let description = problem.kafka.clone().unwrap_or_default();
-            StartupEvent { lost: problem.lost.clone(), ..StartupEvent::new(effect, problem, description) }
+        events.extend(defects.kept().iter().filter(|defect| defect.effect == Some(effect)).map(|defect| {
+            let description = defect.kafka.clone().unwrap_or_default();
+            StartupEvent { lost: defect.lost.clone(), ..StartupEvent::new(effect, defect, description) }
         }));
     }
-    let left = truncate(log, problems, &mut events);
+    let left = truncate(log, defects, &mut events);
     let latest = latest_snapshot(log);
     let is_dropped = latest.as_ref().is_some_and(|latest| drop_log(latest, left, log, &mut events));
     if let Some((_, _, path)) = &latest {
-        events.extend(load_snapshot(log, path, problems));
+        events.extend(load_snapshot(log, path, defects));
     }
     if log.segments().is_empty() {
-        events.extend(start_empty(log, problems));
+        events.extend(start_empty(log, defects));
     }
     if !is_dropped {
         events.extend(read_loop::find(log));
         events.extend(reapplied_records::find(log));
     }
-    events.extend(replay(log, problems, is_dropped));
+    events.extend(replay(log, defects, is_dropped));
     events
 }
 
 /// The event for a log whose segments are gone.
-fn start_empty(log: &Log, problems: &Problems) -> Option<StartupEvent> {
-    let gone = problems.kept().iter().find(|problem| problem.code == Code::MissingEnd)?;
+fn start_empty(log: &Log, defects: &Defects) -> Option<StartupEvent> {
+    let gone = defects.kept().iter().find(|defect| defect.code == Code::MissingEnd)?;
     let description = match log.checkpoint() {
         Some(snapshot) => {
             let end = snapshot.kind().end()?;
@@ -150,19 +151,19 @@ fn start_empty(log: &Log, problems: &Problems) -> Option<StartupEvent> {
     Some(StartupEvent { lost: gone.lost.clone(), ..StartupEvent::new(StartupEffect::StartsEmpty, gone, description) })
 }
 
-fn is_refused(log: &Log, problem: &Problem) -> bool {
-    match problem.code {
+fn is_refused(log: &Log, defect: &Defect) -> bool {
+    match defect.code {
         Code::BadSideFile | Code::NoIdentity => true,
-        Code::MisnamedFile => problem.severity == Severity::Error,
+        Code::MisnamedFile => defect.severity == Severity::Error,
         // Kafka checks only the names, so even a damaged snapshot that covers the log start passes.
         Code::StateBeforeUnknown => latest_snapshot(log).is_none() && log.until().is_none(),
-        Code::SideFileMismatch => problem.place.file.as_ref().is_some_and(|file| file.ends_with("partition.metadata")),
-        _ => problem.effect == Some(StartupEffect::Refuses),
+        Code::SideFileMismatch => defect.place.file.as_ref().is_some_and(|file| file.ends_with("partition.metadata")),
+        _ => defect.effect == Some(StartupEffect::Refuses),
     }
 }
 
 /// Adds the truncation event, if any. Returns the end offset and last epoch of the log after a start.
-fn truncate(log: &Log, problems: &Problems, events: &mut Vec<StartupEvent>) -> (Option<Offset>, Option<Epoch>) {
+fn truncate(log: &Log, defects: &Defects, events: &mut Vec<StartupEvent>) -> (Option<Offset>, Option<Epoch>) {
     let last = |before: Option<&Place>| {
         let is_cut = |file: &LogFile| before.is_some_and(|cut| cut.file.as_ref() == Some(file.path()));
         // Take all batches before the truncation point.
@@ -195,7 +196,7 @@ fn truncate(log: &Log, problems: &Problems, events: &mut Vec<StartupEvent>) -> (
     // Records covered by a snapshot are not lost.
     let kept = latest_snapshot(log).map_or(Offset(0), |(_, end, _)| end);
     // Batches found only by scanning damaged bytes are lost too.
-    let (first, end) = salvageable_range(log, problems).unzip();
+    let (first, end) = salvageable_range(log, defects).unzip();
     let lost =
         begin.or(first).map(|begin| begin.max(kept)).zip(all.map(|a| a.0).max(end)).filter(|(from, end)| from < end);
     let lost = lost.map(|(from, end)| Lost {
@@ -246,12 +247,12 @@ fn empties(log: &Log, before_all: bool) -> bool {
 }
 
 /// The offset range, end exclusive, of the batches found only by scanning damaged bytes.
-fn salvageable_range(log: &Log, problems: &Problems) -> Option<(Offset, Offset)> {
-    let in_log = |f: &&Problem| {
+fn salvageable_range(log: &Log, defects: &Defects) -> Option<(Offset, Offset)> {
+    let in_log = |f: &&Defect| {
         let file = f.place.file.as_ref();
         file.is_some_and(|file| log.segments().iter().any(|s| s.path() == file))
     };
-    let holes = problems.kept().iter().filter(|f| f.code == Code::NotABatch);
+    let holes = defects.kept().iter().filter(|f| f.code == Code::NotABatch);
     let offered = holes.filter(in_log).flat_map(|f| &f.offered);
     let spans = offered.filter(|o| o.crc.is_some()).map(|o| o.offsets);
     spans.map(|(first, last)| (first, last.plus(1))).reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))
@@ -315,19 +316,18 @@ fn drop_log(
 }
 
 /// The event for a snapshot that fails to load, or loads only in part.
-fn load_snapshot(log: &Log, path: &Arc<Path>, problems: &Problems) -> Option<StartupEvent> {
+fn load_snapshot(log: &Log, path: &Arc<Path>, defects: &Defects) -> Option<StartupEvent> {
     use Code::{
         CrcMismatch, HollowSnapshot, NoFooter, NoHeader, NotABatch, UnreadableFile, UnsupportedMagic, ZeroTail,
     };
     let first = |codes: &[Code]| {
-        let mut own = problems.kept().iter().filter(|problem| problem.place.file.as_ref() == Some(path));
-        own.find(|problem| codes.contains(&problem.code) && problem.effect != Some(StartupEffect::LoadsPartialSnapshot))
+        let mut own = defects.kept().iter().filter(|defect| defect.place.file.as_ref() == Some(path));
+        own.find(|defect| codes.contains(&defect.code) && defect.effect != Some(StartupEffect::LoadsPartialSnapshot))
     };
     let file = name(&Place::file(Arc::clone(path)));
-    let fails =
-        |problem| StartupEvent::new(StartupEffect::FailsLoading, problem, format!("stops while it loads {file}"));
-    if let Some(problem) = first(&[CrcMismatch, ZeroTail, NotABatch, UnsupportedMagic, UnreadableFile, NoHeader]) {
-        return Some(fails(problem));
+    let fails = |defect| StartupEvent::new(StartupEffect::FailsLoading, defect, format!("stops while it loads {file}"));
+    if let Some(defect) = first(&[CrcMismatch, ZeroTail, NotABatch, UnsupportedMagic, UnreadableFile, NoHeader]) {
+        return Some(fails(defect));
     }
     let part = first(&[HollowSnapshot, NoFooter])?;
     let loads = |description| StartupEvent::new(StartupEffect::LoadsPartialSnapshot, part, description);
@@ -349,7 +349,7 @@ fn load_snapshot(log: &Log, path: &Arc<Path>, problems: &Problems) -> Option<Sta
 
 /// The events for the first batch and record that stop a node before the truncation point. `is_dropped` means that
 /// Kafka deletes the whole log.
-fn replay(log: &Log, problems: &Problems, is_dropped: bool) -> Vec<StartupEvent> {
+fn replay(log: &Log, defects: &Defects, is_dropped: bool) -> Vec<StartupEvent> {
     let cut = log.kafka_cut().map(|cut| &cut.place);
     let is_segment = |file: &Arc<Path>| log.segments().iter().any(|segment| segment.path() == file);
     let latest = latest_snapshot(log).map(|(.., path)| path);
@@ -357,63 +357,63 @@ fn replay(log: &Log, problems: &Problems, is_dropped: bool) -> Vec<StartupEvent>
     let is_unread =
         |file: &Arc<Path>| Some(file) != latest.as_ref() && log.passed_over().iter().any(|p| p.path == *file);
     // Recovery truncates one segment and deletes those after it. Their names sort by offset.
-    let is_reached = |problem: &&Problem| {
+    let is_reached = |defect: &&Defect| {
         let is_cut_off =
-            cut.is_some_and(|cut| (&problem.place.file, problem.place.position) >= (&cut.file, cut.position));
-        problem
+            cut.is_some_and(|cut| (&defect.place.file, defect.place.position) >= (&cut.file, cut.position));
+        defect
             .place
             .file
             .as_ref()
             .is_none_or(|file| !(is_unread(file) || (is_dropped || is_cut_off) && is_segment(file)))
     };
-    let reached: Vec<&Problem> = problems.kept().iter().filter(is_reached).collect();
-    let is_in_log = |problem: &Problem| {
-        problem.place.file.as_ref().is_some_and(is_segment)
-            && problem.place.offset.is_none_or(|at| at >= log.apply_from())
+    let reached: Vec<&Defect> = defects.kept().iter().filter(is_reached).collect();
+    let is_in_log = |defect: &Defect| {
+        defect.place.file.as_ref().is_some_and(is_segment)
+            && defect.place.offset.is_none_or(|at| at >= log.apply_from())
     };
-    let is_undecodable = |problem: &Problem| problem.effect == Some(StartupEffect::FailsReading);
-    let stops_reader = |problem: &&Problem| match problem.code {
+    let is_undecodable = |defect: &Defect| defect.effect == Some(StartupEffect::FailsReading);
+    let stops_reader = |defect: &&Defect| match defect.code {
         Code::UnsupportedMagic | Code::BadCompression | Code::UnexpectedRecordForm | Code::BadControlRecord => {
-            is_in_log(problem)
+            is_in_log(defect)
         }
         // A wrong count or delta alone does not stop the reader.
-        Code::BadRecordFrame | Code::RecordCountMismatch => problem.lost.is_some() && is_in_log(problem),
-        _ => is_undecodable(problem) && problem.severity > Severity::Info,
+        Code::BadRecordFrame | Code::RecordCountMismatch => defect.lost.is_some() && is_in_log(defect),
+        _ => is_undecodable(defect) && defect.severity > Severity::Info,
     };
     let all = || reached.iter().copied();
-    let at = |problem: &Problem| {
-        problem.place.offset.map_or_else(|| "a record".to_owned(), |offset| format!("offset {offset}"))
+    let at = |defect: &Defect| {
+        defect.place.offset.map_or_else(|| "a record".to_owned(), |offset| format!("offset {offset}"))
     };
     let mut events = Vec::new();
-    if let Some(problem) = all().filter(stops_reader).min_by_key(|problem| problem.place.offset) {
-        let description = format!("stops reading at {}: no node starts on this log", at(problem));
-        events.push(StartupEvent::new(StartupEffect::FailsReading, problem, description));
+    if let Some(defect) = all().filter(stops_reader).min_by_key(|defect| defect.place.offset) {
+        let description = format!("stops reading at {}: no node starts on this log", at(defect));
+        events.push(StartupEvent::new(StartupEffect::FailsReading, defect, description));
     }
-    if let Some(problem) = all().find(|problem| problem.code == Code::NoMetadataVersion) {
-        events.push(StartupEvent::new(StartupEffect::FailsAtRecord, problem, "stops as a controller of 4.x"));
+    if let Some(defect) = all().find(|defect| defect.code == Code::NoMetadataVersion) {
+        events.push(StartupEvent::new(StartupEffect::FailsAtRecord, defect, "stops as a controller of 4.x"));
     }
-    for problem in all() {
-        let is_open = problem.code == Code::OpenTransaction && problem.severity == Severity::Error;
-        let description = if problem.effect == Some(StartupEffect::FailsAfterLoading) && !is_dropped {
+    for defect in all() {
+        let is_open = defect.code == Code::OpenTransaction && defect.severity == Severity::Error;
+        let description = if defect.effect == Some(StartupEffect::FailsAfterLoading) && !is_dropped {
             "resigns whenever it becomes the active controller"
-        } else if problem.code == Code::UnwritableState || is_open {
+        } else if defect.code == Code::UnwritableState || is_open {
             "stops as a controller after loading the log"
         } else {
             continue;
         };
-        events.push(StartupEvent::new(StartupEffect::FailsAfterLoading, problem, description));
+        events.push(StartupEvent::new(StartupEffect::FailsAfterLoading, defect, description));
     }
     // Report records that only some releases reject separately from those that all reject.
-    let is_by_release = |problem: &&Problem| matches!(problem.code, Code::UnsupportedLevel | Code::DraftVersion);
-    if let Some(problem) = all().find(is_by_release) {
-        let description = format!("stops as a controller at {} unless its release supports it", at(problem));
-        events.push(StartupEvent::new(StartupEffect::FailsAtRecord, problem, description));
+    let is_by_release = |defect: &&Defect| matches!(defect.code, Code::UnsupportedLevel | Code::DraftVersion);
+    if let Some(defect) = all().find(is_by_release) {
+        let description = format!("stops as a controller at {} unless its release supports it", at(defect));
+        events.push(StartupEvent::new(StartupEffect::FailsAtRecord, defect, description));
     }
-    if let Some(problem) = all().find(|p| p.rest_loads.is_some() && !is_by_release(p) && !is_undecodable(p)) {
+    if let Some(defect) = all().find(|p| p.rest_loads.is_some() && !is_by_release(p) && !is_undecodable(p)) {
         let rest =
-            if problem.rest_loads == Some(true) { "the rest would load" } else { "the rest does not load either" };
-        let description = format!("stops as a controller at {}; {rest}", at(problem));
-        events.push(StartupEvent::new(StartupEffect::FailsAtRecord, problem, description));
+            if defect.rest_loads == Some(true) { "the rest would load" } else { "the rest does not load either" };
+        let description = format!("stops as a controller at {}; {rest}", at(defect));
+        events.push(StartupEvent::new(StartupEffect::FailsAtRecord, defect, description));
     }
     events
 }

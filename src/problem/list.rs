@@ -1,18 +1,25 @@
 //! A list of problems with bounded memory use.
 
-use super::{Code, Problem, Severity};
+use super::{Code, Defect, Problem, Severity};
 use serde::Serialize;
+use std::borrow::BorrowMut;
 use std::collections::HashMap;
 use std::path::Path;
 
-/// Problems grouped by file. Those without a file are under `None`.
-pub type ByFile<'a> = HashMap<Option<&'a Path>, Vec<&'a Problem>>;
+/// Defects grouped by file. Those without a file are under `None`.
+pub type ByFile<'a> = HashMap<Option<&'a Path>, Vec<&'a Defect>>;
 
-/// Problems in the order found. At most [`Problems::KEPT`] per code and severity are stored, or fewer if they use too
+/// What the readers found.
+pub type Defects = BoundedList<Defect>;
+
+/// What a diagnosis found.
+pub type Problems = BoundedList<Problem>;
+
+/// Defects or problems in the order found. At most [`Self::KEPT`] per code and severity are stored, or fewer if they use too
 /// much memory. The rest are only counted.
-#[derive(Clone, Debug, Default)]
-pub struct Problems {
-    kept: Vec<Problem>,
+#[derive(Clone, Debug)]
+pub struct BoundedList<T> {
+    kept: Vec<T>,
     counts: std::collections::BTreeMap<(Code, Severity), u64>,
     /// The size of the stored problems.
     bytes: usize,
@@ -27,7 +34,20 @@ pub struct Count {
     pub count: u64,
 }
 
-impl Problems {
+impl<T> Default for BoundedList<T> {
+    fn default() -> Self {
+        Self { kept: Vec::new(), counts: Default::default(), bytes: 0 }
+    }
+}
+
+impl Defects {
+    /// The same list as problems.
+    pub(crate) fn convert<T: From<Defect>>(self) -> BoundedList<T> {
+        BoundedList { kept: self.kept.into_iter().map(T::from).collect(), counts: self.counts, bytes: self.bytes }
+    }
+}
+
+impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     /// How many problems of one code and severity are stored, so that hostile input cannot fill the memory.
     pub const KEPT: u64 = 1000;
     /// The memory budget for stored problems: 4 MiB.
@@ -37,10 +57,10 @@ impl Problems {
     /// The maximum size in bytes of a problem stored over budget.
     const SMALL: usize = 2 << 10;
 
-    pub fn push(&mut self, problem: Problem) {
-        let count = self.counts.entry((problem.code, problem.severity)).or_default();
+    pub fn push(&mut self, problem: T) {
+        let count = self.counts.entry(problem.borrow().kind()).or_default();
         *count = count.saturating_add(1);
-        let bytes = problem.bytes();
+        let bytes = problem.borrow().bytes();
         let fits = self.bytes.saturating_add(bytes) <= Self::BYTES;
         let spared = *count <= Self::SPARED && bytes <= Self::SMALL;
         if *count <= Self::KEPT && (fits || spared) {
@@ -53,7 +73,7 @@ impl Problems {
     pub fn extend(&mut self, other: Self) {
         let mut uncounted = other.counts;
         for problem in other.kept {
-            if let Some(count) = uncounted.get_mut(&(problem.code, problem.severity)) {
+            if let Some(count) = uncounted.get_mut(&problem.borrow().kind()) {
                 *count = count.saturating_sub(1);
             }
             self.push(problem);
@@ -78,20 +98,20 @@ impl Problems {
 
     /// How many problems of a code and severity were counted but not stored.
     pub fn not_kept(&self, key: (Code, Severity)) -> u64 {
-        let kept = self.kept.iter().filter(|f| (f.code, f.severity) == key);
+        let kept = self.kept.iter().filter(|f| (*f).borrow().kind() == key);
         let count = self.counts.get(&key).copied().unwrap_or_default();
         count.saturating_sub(kept.count() as u64)
     }
 
     /// The stored problems.
-    pub fn kept(&self) -> &[Problem] {
+    pub fn kept(&self) -> &[T] {
         &self.kept
     }
 
     /// Groups the stored problems by file, so that per-file reports need not scan the whole list each time.
     pub fn by_file(&self) -> ByFile<'_> {
         let mut by_file = ByFile::new();
-        for found in &self.kept {
+        for found in self.kept.iter().map(T::borrow) {
             let file = found.place.file.as_deref();
             by_file.entry(file).or_default().push(found);
         }
@@ -99,11 +119,11 @@ impl Problems {
     }
 
     /// Edits each stored problem, and updates the counts if its code or severity changes.
-    pub fn edit(&mut self, mut change: impl FnMut(&mut Problem)) {
+    pub fn edit(&mut self, mut change: impl FnMut(&mut T)) {
         for problem in &mut self.kept {
-            let before = (problem.code, problem.severity);
+            let before = (*problem).borrow().kind();
             change(problem);
-            let after = (problem.code, problem.severity);
+            let after = (*problem).borrow().kind();
             if before != after {
                 if let Some(count) = self.counts.get_mut(&before) {
                     *count = count.saturating_sub(1);
@@ -117,7 +137,7 @@ impl Problems {
 
     /// Lowers all problems with these codes to info, whether stored or only counted.
     pub fn make_remarks(&mut self, codes: &[Code]) {
-        for problem in self.kept.iter_mut().filter(|problem| codes.contains(&problem.code)) {
+        for problem in self.kept.iter_mut().map(T::borrow_mut).filter(|problem| codes.contains(&problem.code)) {
             problem.severity = Severity::Info;
         }
         let mut counts = std::collections::BTreeMap::new();
@@ -130,10 +150,10 @@ impl Problems {
     }
 
     /// Drops the stored problems that `wanted` rejects.
-    pub fn retain(&mut self, mut wanted: impl FnMut(&Problem) -> bool) {
+    pub fn retain(&mut self, mut wanted: impl FnMut(&T) -> bool) {
         self.kept.retain(|problem| {
             let keep = wanted(problem);
-            if !keep && let Some(count) = self.counts.get_mut(&(problem.code, problem.severity)) {
+            if !keep && let Some(count) = self.counts.get_mut(&problem.borrow().kind()) {
                 *count = count.saturating_sub(1);
             }
             keep
@@ -143,7 +163,7 @@ impl Problems {
 
     /// Drops all problems whose code `wanted` rejects, whether stored or only counted.
     pub fn retain_codes(&mut self, mut wanted: impl FnMut(Code) -> bool) {
-        self.kept.retain(|problem| wanted(problem.code));
+        self.kept.retain(|problem| wanted(problem.borrow().code));
         self.counts.retain(|(code, _), _| wanted(*code));
     }
 
@@ -172,8 +192,8 @@ impl Problems {
     }
 }
 
-impl FromIterator<Problem> for Problems {
-    fn from_iter<T: IntoIterator<Item = Problem>>(all: T) -> Self {
+impl<T: BorrowMut<Defect> + PartialEq> FromIterator<T> for BoundedList<T> {
+    fn from_iter<I: IntoIterator<Item = T>>(all: I) -> Self {
         let mut problems = Self::default();
         all.into_iter().for_each(|problem| problems.push(problem));
         problems
@@ -185,13 +205,13 @@ mod tests {
     use super::*;
     use crate::error::Place;
 
-    fn problem(code: Code, bytes: usize) -> Problem {
-        Problem::new(code, Place::default(), "x".repeat(bytes))
+    fn problem(code: Code, bytes: usize) -> Defect {
+        Defect::new(code, Place::default(), "x".repeat(bytes))
     }
 
     #[test]
     fn many_large_ones_are_counted_and_leave_room_for_a_few_of_every_code() {
-        let mut all = Problems::default();
+        let mut all = Defects::default();
         for _ in 0..2000 {
             all.push(problem(Code::BadRecord, 30_000));
         }
@@ -209,7 +229,7 @@ mod tests {
 
     #[test]
     fn what_two_readings_give_is_known_once() {
-        let mut one = Problems::default();
+        let mut one = Defects::default();
         for n in 0..1500 {
             one.push(problem(Code::OffsetGap, n));
         }
@@ -223,7 +243,7 @@ mod tests {
 
     #[test]
     fn a_list_added_to_another_keeps_its_counts_and_the_bounds() {
-        let mut one = Problems::default();
+        let mut one = Defects::default();
         for _ in 0..1500 {
             one.push(problem(Code::OffsetGap, 10));
         }

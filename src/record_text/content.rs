@@ -3,10 +3,10 @@
 use super::transactions::Within;
 use crate::error::Place;
 use crate::ids::{Epoch, Offset, Timestamp};
-use crate::image::{DecodedRecord, unknown_tags_problem, unread_problem};
+use crate::image::{DecodedRecord, unknown_tags_defect, unread_defect};
 use crate::log::{Batch, Log, Record};
 use crate::model::{About, Id, Query, TopicNames};
-use crate::problem::{Code, Problem};
+use crate::problem::{Code, Defect};
 use crate::record::{self, ControlFault, ControlReading, ControlRecord, MetadataRecord, Reading, Unread};
 use crate::source::RecordRef;
 
@@ -56,17 +56,17 @@ impl<'l> Content<'l> {
         }
     }
 
-    /// The problem with this record, if any.
-    pub(crate) fn problem(&self, place: impl FnOnce() -> Place) -> Option<Problem> {
+    /// The defect with this record, if any.
+    pub(crate) fn defect(&self, place: impl FnOnce() -> Place) -> Option<Defect> {
         match self {
             Self::Data(Ok(reading)) if reading.unknown_tags > 0 => {
                 let (name, tags) = (reading.record.name(), reading.unknown_tags);
-                Some(unknown_tags_problem(place(), name, tags))
+                Some(unknown_tags_defect(place(), name, tags))
             }
-            Self::Data(Err(unread)) => Some(unread_problem(place(), unread)),
-            Self::Given(given) => given.problem(place),
-            Self::Control(Err(fault)) => Some(Problem::new(Code::BadControlRecord, place(), fault.to_string())),
-            Self::Control(Ok(ControlReading { record: ControlRecord::Unknown { type_id }, .. })) => Some(Problem::new(
+            Self::Data(Err(unread)) => Some(unread_defect(place(), unread)),
+            Self::Given(given) => given.defect(place),
+            Self::Control(Err(fault)) => Some(Defect::new(Code::BadControlRecord, place(), fault.to_string())),
+            Self::Control(Ok(ControlReading { record: ControlRecord::Unknown { type_id }, .. })) => Some(Defect::new(
                 Code::BadControlRecord,
                 place(),
                 format!("control record of type {type_id}, which no release writes"),

@@ -16,7 +16,7 @@ use super::piped::Piped;
 use super::{Access, Bytes, Opening, STDIN, read_or_map};
 use crate::error::Place;
 use crate::ids::Position;
-use crate::problem::{Code, Problem, Problems, Severity};
+use crate::problem::{Code, Defect, Defects, Severity};
 use compressed::{Compression, Decompressor};
 use expand::Packed;
 pub(crate) use keep::TOPIC_DATA;
@@ -49,7 +49,7 @@ pub struct Archive {
     members: BTreeMap<PathBuf, Member>,
     /// The directories that have entries of their own. Others exist only as the parents of members.
     directories: BTreeMap<PathBuf, Option<Access>>,
-    problems: Problems,
+    defects: Defects,
     budget: MemoryBudget,
     /// Archive bytes already credited to the budget.
     met: u64,
@@ -133,7 +133,7 @@ impl Archive {
             form,
             members: BTreeMap::new(),
             directories: BTreeMap::new(),
-            problems: Problems::default(),
+            defects: Defects::default(),
             budget: MemoryBudget::new(budget),
             met: AT_FIRST,
             looks: MemoryBudget::new(ALL_LOOKS),
@@ -232,8 +232,7 @@ impl Archive {
     fn tell(&mut self, fault: Fault) {
         let place = Place::file(Arc::clone(&self.path)).at(Position(fault.position));
         let words = format!("the archive is damaged: {}", fault.what);
-        let problem = Problem::new(Code::BadArchive, place, words);
-        self.problems.push(problem.step("copy the files again: the originals may be complete"));
+        self.defects.push(Defect::new(Code::BadArchive, place, words));
     }
 
     fn member(&self, path: &Path) -> Option<&Member> {
@@ -311,20 +310,20 @@ impl Archive {
         Some(found)
     }
 
-    /// The problems of the archive as a whole, and of the members at or below `path`.
-    pub(super) fn problems(&self, path: &Path) -> Problems {
-        let mut problems = self.problems.clone();
+    /// The defects of the archive as a whole, and of the members at or below `path`.
+    pub(super) fn defects(&self, path: &Path) -> Defects {
+        let mut defects = self.defects.clone();
         let inner = path.strip_prefix(&self.path).unwrap_or(path);
         for (name, member) in self.below(inner) {
             if member.replaced > 0 {
                 let count = member.replaced.saturating_add(1);
                 let words = format!("the archive has {count} members of this name; the last is read");
                 let place = Place::file(self.path.join(name));
-                let problem = Problem::new(Code::BadArchive, place, words);
-                problems.push(problem.severity(Severity::Warning));
+                let defect = Defect::new(Code::BadArchive, place, words);
+                defects.push(defect.severity(Severity::Warning));
             }
         }
-        problems
+        defects
     }
 }
 

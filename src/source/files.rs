@@ -4,7 +4,7 @@ use super::archive::{Archive, Judge, is_archive};
 use super::overlay::{Overlay, Target};
 use super::{Buffer, BufferId, Bytes, Lease, MemoryBudget, Opening, STDIN, Source, is_device};
 use crate::error::{Error, Place, Result};
-use crate::problem::{Code, Problem, Problems};
+use crate::problem::{Code, Defect, Defects};
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::{Path, PathBuf};
@@ -96,26 +96,26 @@ impl Files {
         self.archive().is_some_and(|archive| archive.is_packed(path))
     }
 
-    /// The archive problems that affect `path` or anything below it.
-    pub fn problems(&self, path: &Path) -> Problems {
+    /// The archive defects that affect `path` or anything below it.
+    pub fn defects(&self, path: &Path) -> Defects {
         let archive = self.archive();
-        archive.map_or_else(Problems::default, |archive| archive.problems(path))
+        archive.map_or_else(Defects::default, |archive| archive.defects(path))
     }
 
-    /// Loads a file into `source`. Damage to an archive member is reported as a problem.
+    /// Loads a file into `source`. Damage to an archive member is reported as a defect.
     ///
     /// # Errors
     /// On an I/O error, or when the member cannot be read.
-    pub fn open(&self, source: &Source, path: &Path, opening: Opening, problems: &mut Problems) -> Result<BufferId> {
+    pub fn open(&self, source: &Source, path: &Path, opening: Opening, defects: &mut Defects) -> Result<BufferId> {
         let (bytes, fault) = match (self.resolve(path), self) {
-            (Some(Target::Path(files, path)), _) => return files.open(source, &path, opening, problems),
+            (Some(Target::Path(files, path)), _) => return files.open(source, &path, opening, defects),
             (Some(Target::Content(content)), _) => (Bytes::Owned(content.into()), None),
             (Some(Target::Nothing), _) => return Err(Error::io(io::ErrorKind::NotFound.into(), path)),
             (None, Self::Archive(archive)) => archive.bytes(path, None).map_err(|e| Error::io(e, path))?,
             (None, _) => return source.open(path, opening),
         };
         if let Some(what) = fault {
-            problems.push(bad_member(path, &what));
+            defects.push(bad_member(path, &what));
         }
         Ok(source.push(Buffer { bytes, file: Some(path.into()) }))
     }
@@ -327,9 +327,9 @@ fn first(bytes: &[u8], limit: u64) -> &[u8] {
     bytes.get(..end).unwrap_or_default()
 }
 
-fn bad_member(path: &Path, what: &str) -> Problem {
+fn bad_member(path: &Path, what: &str) -> Defect {
     let words = format!("the file is incomplete in the archive: {what}");
-    Problem::new(Code::BadArchive, Place::file(path), words)
+    Defect::new(Code::BadArchive, Place::file(path), words)
 }
 
 /// The archives that were opened, so that each is read once while a command runs.

@@ -107,8 +107,8 @@ impl Tree<'_> {
                 Note::count(image.cluster().brokers().len(), fenced(), Sign::Warning, "fenced")
             }
             Node::Objects(Kind::Problem) => {
-                let counts = state.problems().counts().map(|(.., count)| count);
-                match (counts.fold(0, u64::saturating_add), state.problems().worst()) {
+                let counts = state.defects().counts().map(|(.., count)| count);
+                match (counts.fold(0, u64::saturating_add), state.defects().worst()) {
                     (0, _) | (_, None) => Note::signed(Sign::Good, "no damage"),
                     (all, Some(worst)) => Note { sign: Sign::of(worst), words: Thousands(all).to_string() },
                 }
@@ -171,7 +171,7 @@ impl Tree<'_> {
                 Standing::Active => Note::default(),
                 standing => Note::signed(Sign::Warning, standing.words()),
             },
-            Part::Problem(problem) => Note {
+            Part::Problem(problem, _) => Note {
                 sign: Sign::of(problem.severity),
                 words: format!("{}: {}", problem.code.as_str(), problem.summary),
             },

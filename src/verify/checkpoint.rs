@@ -3,19 +3,19 @@
 use super::walk::place_of;
 use crate::ids::Timestamp;
 use crate::log::{FileKind, Log, LogFile, control_type};
-use crate::problem::{Code, Problem, Problems, Severity};
+use crate::problem::{Code, Defect, Defects, Severity};
 use crate::record::{SnapshotFooterRecord, SnapshotHeaderRecord};
 use crate::text::Rfc3339;
 
 /// Checks a snapshot by itself: one header and one footer.
-pub(super) fn alone(file: &LogFile, log: &Log, problems: &mut Problems) {
-    ends(file, log, problems);
+pub(super) fn alone(file: &LogFile, log: &Log, defects: &mut Defects) {
+    ends(file, log, defects);
     if file.kind() == FileKind::Bootstrap
         && let Some(time) = file.header_time().filter(|time| time.0 != 0)
     {
         let words = "the header of bootstrap.checkpoint has a time; format writes 0";
-        problems.push(
-            Problem::new(Code::SnapshotMismatch, place_of(file), words)
+        defects.push(
+            Defect::new(Code::SnapshotMismatch, place_of(file), words)
                 .severity(Severity::Info)
                 .values("0", time.0.to_string()),
         );
@@ -23,7 +23,7 @@ pub(super) fn alone(file: &LogFile, log: &Log, problems: &mut Problems) {
 }
 
 /// Reports a header that is not first or a footer that is not last. Missing ones are reported when the log is opened.
-fn ends(file: &LogFile, log: &Log, problems: &mut Problems) {
+fn ends(file: &LogFile, log: &Log, defects: &mut Defects) {
     let last = file.batches().end.checked_sub(1);
     let mut first = true;
     for batch in log.batches_of(file) {
@@ -47,8 +47,7 @@ fn ends(file: &LogFile, log: &Log, problems: &mut Problems) {
             };
             first = false;
             let place = batch.record_place(&record);
-            problems
-                .push(Problem::new(Code::MisplacedRecord, place, wrong).kafka("continues, and applies what follows"));
+            defects.push(Defect::new(Code::MisplacedRecord, place, wrong).kafka("continues, and applies what follows"));
         }
     }
 }
@@ -56,7 +55,7 @@ fn ends(file: &LogFile, log: &Log, problems: &mut Problems) {
 /// Compares the end of a snapshot with the log batch that contains its last offset.
 // Kafka: KafkaRaftLog.createNewSnapshot rejects an id whose epoch differs from the log's at that offset, or that is not
 // on a batch boundary.
-pub(super) fn against_log(file: &LogFile, log: &Log, problems: &mut Problems) {
+pub(super) fn against_log(file: &LogFile, log: &Log, defects: &mut Defects) {
     let FileKind::Checkpoint { end, epoch } = file.kind() else {
         return;
     };
@@ -78,8 +77,8 @@ pub(super) fn against_log(file: &LogFile, log: &Log, problems: &mut Problems) {
             "the snapshot's name has epoch {epoch}, but the log has epoch {found} at its last offset {}",
             end.plus(-1)
         );
-        problems.push(
-            Problem::new(Code::SnapshotMismatch, place_of(file), words)
+        defects.push(
+            Defect::new(Code::SnapshotMismatch, place_of(file), words)
                 .values(found.0.to_string(), epoch.0.to_string())
                 .against(batch.place(), format!("a batch of epoch {found}"))
                 .kafka("does not compare them; the newest name wins"),
@@ -94,8 +93,8 @@ pub(super) fn against_log(file: &LogFile, log: &Log, problems: &mut Problems) {
             words(header),
             words(time)
         );
-        problems.push(
-            Problem::new(Code::SnapshotMismatch, place_of(file), words)
+        defects.push(
+            Defect::new(Code::SnapshotMismatch, place_of(file), words)
                 .severity(Severity::Warning)
                 .values(time.0.to_string(), header.0.to_string())
                 .against(batch.place(), "the batch that holds its last offset")
@@ -107,8 +106,7 @@ pub(super) fn against_log(file: &LogFile, log: &Log, problems: &mut Problems) {
     if !boundary && !used {
         let (from, to) = (batch.header().base_offset, batch.header().last_offset());
         let words = format!("the snapshot ends at {end}, inside the batch of offsets {from} to {to}");
-        problems
-            .push(Problem::new(Code::SnapshotInsideBatch, place_of(file), words).against(batch.place(), "the batch"));
+        defects.push(Defect::new(Code::SnapshotInsideBatch, place_of(file), words).against(batch.place(), "the batch"));
     }
 }
 

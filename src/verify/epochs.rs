@@ -5,20 +5,20 @@ use crate::error::Place;
 use crate::ids::{Epoch, NodeId, Offset};
 use crate::image::State;
 use crate::log::{Batch, LeaderEpochs, Log, QuorumState};
-use crate::problem::{Code, Problem, Problems, Severity};
+use crate::problem::{Circumstance, Code, Defect, Defects, Severity};
 use crate::record::{self, ControlRecord, LeaderChangeMessage};
 
 /// Checks the epochs of a log and the files that record them.
-pub fn check_epochs(state: &State) -> Problems {
+pub fn check_epochs(state: &State) -> Defects {
     let log = state.image().log();
-    let (mut epochs, mut problems) = (Epochs::default(), Problems::default());
+    let (mut epochs, mut defects) = (Epochs::default(), Defects::default());
     for file in log.segments() {
         for batch in log.batches_of(file) {
-            epochs.batch(&batch, &mut problems);
+            epochs.batch(&batch, &mut defects);
         }
     }
-    epochs.check(state, &mut problems);
-    problems
+    epochs.check(state, &mut defects);
+    defects
 }
 
 /// Tracks the epochs across segments.
@@ -36,7 +36,7 @@ struct Epochs {
 impl Epochs {
     /// Processes the next batch of the log.
     // Kafka: LeaderState appends the LeaderChangeMessage before anything else of its epoch.
-    fn batch(&mut self, batch: &Batch<'_>, problems: &mut Problems) {
+    fn batch(&mut self, batch: &Batch<'_>, defects: &mut Defects) {
         if !batch.is_trusted() {
             self.next = None;
             return;
@@ -54,14 +54,14 @@ impl Epochs {
             // Kafka: up to 3.5 the first leader could write its bootstrap records first (KAFKA-15345).
             None if begins && base > Offset(0) => {
                 let words = format!("epoch {epoch} begins without a leader change record");
-                problems.push(
-                    Problem::new(Code::LeaderChangeMismatch, batch.place(), words)
+                defects.push(
+                    Defect::new(Code::LeaderChangeMismatch, batch.place(), words)
                         .values("a leader change", "another record")
                         .kafka("does not look for it at start"),
                 );
             }
             Some(leader) if same && (self.leader.is_some() || self.starts.len() > 1) => {
-                self.second(batch, leader, problems);
+                self.second(batch, leader, defects);
             }
             _ => {}
         }
@@ -74,39 +74,39 @@ impl Epochs {
         self.next = Some(header.last_offset().plus(1));
     }
 
-    fn second(&self, batch: &Batch<'_>, leader: NodeId, problems: &mut Problems) {
+    fn second(&self, batch: &Batch<'_>, leader: NodeId, defects: &mut Defects) {
         let epoch = batch.header().epoch;
-        let problem = match self.leader {
-            Some(before) if before != leader => Problem::new(
+        let defect = match self.leader {
+            Some(before) if before != leader => Defect::new(
                 Code::LeaderChangeMismatch,
                 batch.place(),
                 format!("epoch {epoch} has a second leader, {leader}, after {before}"),
             )
             .values(before.0.to_string(), leader.0.to_string())
             .severity(Severity::Error),
-            _ => Problem::new(
+            _ => Defect::new(
                 Code::LeaderChangeMismatch,
                 batch.place(),
                 format!("a leader change inside epoch {epoch}, which has begun already"),
             ),
         };
-        problems.push(problem.kafka("does not look for it at start"));
+        defects.push(defect.kafka("does not look for it at start"));
     }
 
     /// Compares `leader-epoch-checkpoint` and `quorum-state` with the log.
-    fn check(&self, state: &State, problems: &mut Problems) {
+    fn check(&self, state: &State, defects: &mut Defects) {
         let log = state.image().log();
         if let Some(file) = &log.side_files().leader_epochs {
-            self.leader_epochs(file, log, problems);
+            self.leader_epochs(file, log, defects);
         }
         if let Some(file) = &log.side_files().quorum_state {
-            self.quorum_state(file, state, problems);
+            self.quorum_state(file, state, defects);
         }
     }
 
     // Kafka: LeaderEpochFileCache. Entries below the log's start may linger, and one at its end belongs
     // to a leader that has not written yet.
-    fn leader_epochs(&self, file: &LeaderEpochs, log: &Log, problems: &mut Problems) {
+    fn leader_epochs(&self, file: &LeaderEpochs, log: &Log, defects: &mut Defects) {
         let start = log
             .segments()
             .first()
@@ -143,8 +143,8 @@ impl Epochs {
                 wrong.push(format!("no epoch {} from offset {}, but the log has it", start.0, start.1));
             }
         }
-        let problem = |words: String| {
-            Problem::new(Code::SideFileMismatch, Place::file(file.path.clone()), words)
+        let defect = |words: String| {
+            Defect::new(Code::SideFileMismatch, Place::file(file.path.clone()), words)
                 .kafka("rebuilds the entries from the log at start")
         };
         if let Some(first) = wrong.first() {
@@ -152,7 +152,7 @@ impl Epochs {
                 1 => String::new(),
                 n => format!(" ({} more like it)", n.saturating_sub(1)),
             };
-            problems.push(problem(format!("leader-epoch-checkpoint says: {first}{more}")).kafka("keeps the entries"));
+            defects.push(defect(format!("leader-epoch-checkpoint says: {first}{more}")).kafka("keeps the entries"));
         }
         if missing > 0 {
             let last = match missing {
@@ -160,19 +160,19 @@ impl Epochs {
                 n => format!("the last {n} epochs"),
             };
             let words = format!("leader-epoch-checkpoint does not have {last} of the log yet");
-            problems.push(problem(words).severity(Severity::Info).kafka("adds what is missing at start"));
+            defects.push(defect(words).severity(Severity::Info).kafka("adds what is missing at start"));
         }
     }
 
     // Kafka: QuorumState.initialize takes the log's epoch when it is later than that of the file.
-    fn quorum_state(&self, file: &QuorumState, state: &State, problems: &mut Problems) {
+    fn quorum_state(&self, file: &QuorumState, state: &State, defects: &mut Defects) {
         let image = state.image();
         let log = image.log();
-        let problem = |words: String| Problem::new(Code::SideFileMismatch, Place::file(file.path.clone()), words);
+        let defect = |words: String| Defect::new(Code::SideFileMismatch, Place::file(file.path.clone()), words);
         if let Some(epoch) = self.epoch.filter(|epoch| *epoch > file.leader_epoch) {
             let words = format!("quorum-state has epoch {}, but the log has reached epoch {epoch}", file.leader_epoch);
-            problems.push(
-                problem(words)
+            defects.push(
+                defect(words)
                     .values(format!("at least {epoch}"), file.leader_epoch.0.to_string())
                     .kafka("takes the epoch of the log, and forgets the vote"),
             );
@@ -184,8 +184,8 @@ impl Epochs {
                     "quorum-state names {} as the leader of epoch {}, but the log names {}",
                     file.leader_id, led.epoch, led.leader
                 );
-                problems.push(
-                    problem(words)
+                defects.push(
+                    defect(words)
                         .values(led.leader.0.to_string(), file.leader_id.0.to_string())
                         .against(place.clone(), format!("leader change to {}", led.leader))
                         .kafka("does not compare them: one epoch then has two leaders"),
@@ -201,12 +201,12 @@ impl Epochs {
                 && sorted(voters) != sorted(&led.voters)
             {
                 let words = format!("quorum-state lists different voters than the leader of epoch {} had", led.epoch);
-                problems.push(
-                    problem(words)
+                defects.push(
+                    defect(words)
                         .values(list(&led.voters), list(voters))
                         .against(place, "the leader change with its voters")
                         .kafka("uses controller.quorum.voters of each node")
-                        .step("compare controller.quorum.voters of all nodes: with two lists two leaders are possible"),
+                        .circumstance(Circumstance::VotersDiffer),
                 );
             }
         }
@@ -218,7 +218,7 @@ impl Epochs {
                  says that kraft.version is 0",
                 file.voted_id
             );
-            problems.push(problem(words).severity(Severity::Info));
+            defects.push(defect(words).severity(Severity::Info));
         }
     }
 }

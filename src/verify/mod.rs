@@ -16,38 +16,38 @@ pub use replay::check_snapshot;
 use crate::error::Place;
 use crate::image::State;
 use crate::log::{Log, LogFile, Options};
-use crate::problem::{Code, Problem, Problems, Severity};
+use crate::problem::{Code, Defect, Defects, Severity};
 use std::path::Path;
 use std::sync::Arc;
 
 /// Checks what Kafka reads at a start, as far as a replay has not. This is quick.
-pub fn check_loaded(log: &Log) -> Problems {
-    let mut problems = walk::check_frames(log);
+pub fn check_loaded(log: &Log) -> Defects {
+    let mut defects = walk::check_frames(log);
     if let Some(file) = log.checkpoint() {
-        checkpoint::alone(file, log, &mut problems);
-        checkpoint::against_log(file, log, &mut problems);
+        checkpoint::alone(file, log, &mut defects);
+        checkpoint::against_log(file, log, &mut defects);
     }
-    problems.extend(check_unfinished_snapshot(log));
+    defects.extend(check_unfinished_snapshot(log));
     // Opening does not report an empty log, because a new log is empty too.
-    let is_empty = log.batch_count() == 0 && log.problems().worst() <= Some(Severity::Info);
+    let is_empty = log.batch_count() == 0 && log.defects().worst() <= Some(Severity::Info);
     if let Some(file) = log.files().first().filter(|_| is_empty) {
         let place = Place::file(Arc::clone(file.path()));
-        problems.push(Problem::new(Code::EmptyLog, place, "no record in any file: no controller has led yet"));
+        defects.push(Defect::new(Code::EmptyLog, place, "no record in any file: no controller has led yet"));
     }
-    problems
+    defects
 }
 
 /// Kafka loads the newest snapshot even if it has no footer, and then stops at any damage in it.
-fn check_unfinished_snapshot(log: &Log) -> Problems {
+fn check_unfinished_snapshot(log: &Log) -> Defects {
     use Code::{CrcMismatch, NoFooter, NoHeader, NotABatch, UnsupportedMagic, ZeroTail};
-    let unfinished = log.problems().kept().iter().filter(|problem| problem.code == NoFooter);
-    let newest = unfinished.filter_map(|problem| problem.place.file.as_ref()).max();
+    let unfinished = log.defects().kept().iter().filter(|defect| defect.code == NoFooter);
+    let newest = unfinished.filter_map(|defect| defect.place.file.as_ref()).max();
     let Some(path) = newest.filter(|path| log.checkpoint().is_none_or(|used| used.path() < *path)) else {
-        return Problems::default();
+        return Defects::default();
     };
-    let mut problems = check_snapshot_file(path, log);
-    problems.retain_codes(|code| matches!(code, CrcMismatch | NoHeader | NotABatch | UnsupportedMagic | ZeroTail));
-    problems.beyond(log.problems())
+    let mut defects = check_snapshot_file(path, log);
+    defects.retain_codes(|code| matches!(code, CrcMismatch | NoHeader | NotABatch | UnsupportedMagic | ZeroTail));
+    defects.beyond(log.defects())
 }
 
 /// The size in bytes of all that [`check_every_record`] reads.
@@ -62,52 +62,50 @@ fn unused_snapshots(log: &Log) -> impl Iterator<Item = &Arc<Path>> {
 
 /// Decodes every record, including those of older snapshots and of the log before the newest one. Kafka loads none of
 /// these, so nothing here is worse than a warning.
-pub fn check_every_record(log: &Log) -> Problems {
-    let mut problems = walk::check_records(log);
+pub fn check_every_record(log: &Log) -> Defects {
+    let mut defects = walk::check_records(log);
     // Damage that made a snapshot unusable was reported when the log was opened.
     let is_reported = |path: &Path| {
-        log.problems()
+        log.defects()
             .kept()
             .iter()
-            .any(|problem| problem.place.file.as_deref() == Some(path) && problem.severity > Severity::Info)
+            .any(|defect| defect.place.file.as_deref() == Some(path) && defect.severity > Severity::Info)
     };
     for path in unused_snapshots(log).filter(|path| !is_reported(path)) {
-        problems.extend(check_unused_snapshot(path, log));
+        defects.extend(check_unused_snapshot(path, log));
     }
-    problems.edit(|problem| problem.severity = problem.severity.min(Severity::Warning));
-    problems
+    defects.edit(|defect| defect.severity = defect.severity.min(Severity::Warning));
+    defects
 }
 
-fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Problems {
+fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Defects {
     let snapshot = match Log::open(path, &Options { at: None, ..log.options().clone() }) {
         Ok(snapshot) => Arc::new(snapshot),
         Err(error) => {
             let unreadable = || {
                 let summary = format!("the file cannot be read: {error}");
-                Problem::new(Code::UnreadableFile, Place::file(Arc::clone(path)), summary)
+                Defect::new(Code::UnreadableFile, Place::file(Arc::clone(path)), summary)
             };
-            return Problems::from_iter([error
-                .denied()
-                .map_or_else(unreadable, |denied| Problem::denied(path, denied))]);
+            return Defects::from_iter([error.denied().map_or_else(unreadable, |denied| Defect::denied(path, denied))]);
         }
     };
-    let mut problems = State::read(Arc::clone(&snapshot)).problems().clone();
+    let mut defects = State::read(Arc::clone(&snapshot)).defects().clone();
     // The snapshot shares its small files with the log.
-    problems.retain(|problem| problem.place.file.as_ref() == Some(path) && problem.code.is_damage());
-    problems.extend(walk::check_records(&snapshot));
+    defects.retain(|defect| defect.place.file.as_ref() == Some(path) && defect.code.is_damage());
+    defects.extend(walk::check_records(&snapshot));
     for file in snapshot.files() {
-        checkpoint::alone(file, &snapshot, &mut problems);
-        checkpoint::against_log(file, log, &mut problems);
+        checkpoint::alone(file, &snapshot, &mut defects);
+        checkpoint::against_log(file, log, &mut defects);
     }
-    problems
+    defects
 }
 
-fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Problems {
-    let mut problems = check_snapshot_file(path, log);
-    problems.edit(|problem| {
-        problem.summary = format!("in an older snapshot, {}", problem.summary);
-        (problem.effect, problem.kafka) = (None, Some("does not load this file".to_owned()));
-        problem.fixes = vec![crate::problem::Fix::new("check the disk for errors; the state is not affected")];
+fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Defects {
+    let mut defects = check_snapshot_file(path, log);
+    defects.edit(|defect| {
+        defect.summary = format!("in an older snapshot, {}", defect.summary);
+        (defect.effect, defect.kafka) = (None, Some("does not load this file".to_owned()));
+        defect.circumstance = Some(crate::problem::Circumstance::UnusedSnapshot);
     });
-    problems
+    defects
 }

@@ -9,23 +9,23 @@ use crate::image::{Records, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs;
 use crate::model::{FieldChange, Id, Value};
-use crate::problem::{Code, Fix, Problem, Problems, Severity};
+use crate::problem::{Circumstance, Code, Defect, Defects, Severity};
 use std::convert::Infallible;
 use std::sync::Arc;
 
 /// Reports each object that differs between `replayed`, read from an earlier base, and `loaded`, read from the newest
 /// snapshot. Nothing if they end at different offsets: the log then does not reach the snapshot.
-pub fn check_snapshot(replayed: &State, loaded: &State) -> Problems {
-    let mut problems = Problems::default();
+pub fn check_snapshot(replayed: &State, loaded: &State) -> Defects {
+    let mut defects = Defects::default();
     let has_same_end = replayed.image().provenance().offset == loaded.image().provenance().offset;
     if let Some(snapshot) = loaded.image().log().checkpoint().filter(|_| has_same_end) {
         let (writer, place) = (Writer::of(replayed), Place::file(Arc::clone(snapshot.path())));
         let Ok(()) = diff(replayed, loaded, &Selection::of_snapshot(), &mut |difference: Difference| {
-            problems.push(problem(&difference, writer.cause(&difference), replayed, place.clone()));
+            defects.push(defect(&difference, writer.cause(&difference), replayed, place.clone()));
             Ok::<_, Infallible>(())
         });
     }
-    problems
+    defects
 }
 
 /// Models what Kafka's snapshot writer cannot represent at a state's feature levels.
@@ -77,7 +77,7 @@ impl<'a> Writer<'a> {
     }
 }
 
-fn problem(difference: &Difference, cause: Option<String>, replayed: &State, place: Place) -> Problem {
+fn defect(difference: &Difference, cause: Option<String>, replayed: &State, place: Place) -> Defect {
     let (name, object) =
         (place.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default().display(), difference.words());
     let summary = match difference.action {
@@ -87,7 +87,7 @@ fn problem(difference: &Difference, cause: Option<String>, replayed: &State, pla
         Action::Changed => format!("{name} has another value for {object} than the log"),
     };
     let summary = cause.iter().fold(summary, |summary, cause| format!("{summary}: {cause}"));
-    let mut problem = Problem::new(Code::SnapshotDiffers, place.clone(), summary);
+    let mut defect = Defect::new(Code::SnapshotDiffers, place.clone(), summary);
     if difference.action == Action::Changed {
         let side = |pick: fn(&FieldChange) -> &Option<Value>| {
             let all = difference.fields.iter().map(|field| {
@@ -96,20 +96,20 @@ fn problem(difference: &Difference, cause: Option<String>, replayed: &State, pla
             });
             all.collect::<Vec<_>>().join(", ")
         };
-        problem = problem.values(side(|field| &field.before), side(|field| &field.after));
+        defect = defect.values(side(|field| &field.before), side(|field| &field.after));
     }
     if let Some(origin) = difference.before.and_then(|record| replayed.image().log().origin(record)) {
         let other = Place::file(origin.file).at(origin.position).offset(origin.offset);
-        problem = problem.against(other, "the record of the log that last set it");
+        defect = defect.against(other, "the record of the log that last set it");
     }
     let is_volatile = difference.action == Action::Changed && difference.fields.iter().all(|field| field.volatile);
     match difference.id {
-        _ if cause.is_some() || is_volatile => problem.severity(Severity::Info),
-        Id::Controller(_) if difference.action == Action::Removed => problem
+        _ if cause.is_some() || is_volatile => defect.severity(Severity::Info),
+        Id::Controller(_) if difference.action == Action::Removed => defect
             .severity(Severity::Warning)
             .kafka("starts without the registration; each controller registers again when it starts")
-            .fix(Fix::new("restart each of these controllers that still exists, before the next upgrade")),
-        _ => problem
+            .circumstance(Circumstance::ControllerDropped),
+        _ => defect
             .kafka("starts from the snapshot without a warning, and treats the partitions of missing topics as strays"),
     }
 }

@@ -94,7 +94,7 @@ impl Damaged {
 }
 
 fn mentions(log: &Log, code: Code, position: Option<Position>) -> bool {
-    log.problems().kept().iter().any(|f| f.code == code && (position.is_none() || f.place.position == position))
+    log.defects().kept().iter().any(|f| f.code == code && (position.is_none() || f.place.position == position))
 }
 
 #[test]

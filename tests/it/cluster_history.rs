@@ -1,8 +1,8 @@
 //! The events and intervals of a cluster. Offsets of samples are those that kafka-dump-log prints.
 
 use crate::cli::{arg, kraftlens};
-use crate::history::{History, LEVELS};
 use crate::made::{T, U, broker, change, config, controller, feature, partition, topic};
+use crate::random_history::{History, LEVELS};
 use crate::support::samples;
 use kraftlens::history::{ClusterHistory, HistoryOptions, IntervalKind};
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
@@ -388,5 +388,5 @@ fn deleted_files_are_used_where_they_connect() {
     bytes[50_000] ^= 1;
     std::fs::write(damaged, bytes).unwrap();
     assert_eq!(begins(&all), 2928);
-    assert!(open(all.path()).problems().kept().is_empty());
+    assert!(open(all.path()).defects().kept().is_empty());
 }

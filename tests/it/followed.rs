@@ -34,7 +34,7 @@ fn around(state: &State) -> String {
         (file.kind(), file.size(), origins.collect::<Vec<_>>())
     };
     let files: Vec<_> = log.segments().iter().map(file).collect();
-    let codes: Vec<_> = state.problems().counts().collect();
+    let codes: Vec<_> = state.defects().counts().collect();
     let records = state.log_tally().records();
     let leaders = state.image().quorum().leaders().len();
     format!("{files:?} {:?} {codes:?} {records} {leaders}", log.log_end())
@@ -75,7 +75,7 @@ fn pieces_of_any_length_become_the_log() {
             grown += u32::from(news.is_some());
             assert!(!matches!(news, Some(News::Other(_))), "{news:?}");
             // A batch that is not whole yet is no damage.
-            assert_eq!(followed.state().problems().kept(), []);
+            assert_eq!(followed.state().defects().kept(), []);
         }
         assert!(grown > 3, "{grown} steps of {length} bytes");
         assert_eq!(followed.advance().unwrap(), None);
@@ -222,7 +222,7 @@ fn damage_is_told_when_waiting_will_not_mend_it() {
     assert_eq!(followed.advance().unwrap(), None);
     assert!(followed.advance().unwrap().is_some());
     let codes = |followed: &Followed| -> Vec<Code> {
-        let found = followed.log().problems().kept();
+        let found = followed.log().defects().kept();
         found.iter().map(|problem| problem.code).collect()
     };
     assert_eq!(codes(&followed), [Code::CrcMismatch]);

@@ -1,7 +1,7 @@
 //! The random histories themselves: repeatable, and sound as kraftlens sees them. What Kafka makes of them
 //! is compared by the target `oracle`.
 
-use crate::history::{History, LEVELS};
+use crate::random_history::{History, LEVELS};
 use crate::support;
 use kraftlens::history::{Bounds, Event, History as Events};
 use kraftlens::image::{BrokerList, State};
@@ -28,8 +28,7 @@ fn valid_histories_have_no_problems_to_act_on() {
         history.write(&path);
         let log = Log::open(&path, &Options::default()).unwrap();
         let state = State::read(Arc::new(log));
-        let wrong: Vec<_> =
-            state.problems().kept().iter().filter(|problem| problem.severity > Severity::Info).collect();
+        let wrong: Vec<_> = state.defects().kept().iter().filter(|problem| problem.severity > Severity::Info).collect();
         assert!(wrong.is_empty(), "seed {seed}: {wrong:#?}");
         let end = *history.ends.last().unwrap();
         // Of a batch in which a transaction begins, what stands before it is published too.
@@ -81,7 +80,7 @@ fn a_history_alone_tells_what_others_tell() {
 #[test]
 fn partitions_applied_at_once_are_those_applied_one_by_one() {
     let whole = |state: &State| {
-        let (image, problems) = (state.image(), state.problems());
+        let (image, problems) = (state.image(), state.defects());
         let topics: Vec<_> = image.topics().by_order().collect();
         let types: Vec<_> = state.log_tally().metadata().chain(state.checkpoint_tally().metadata()).collect();
         format!("{topics:?} {:?} {:?} {problems:?} {types:?}", image.topics().sums(), image.provenance())

@@ -71,8 +71,8 @@ fn line(line: &str) -> String {
 fn every_sample_folder_is_sound() {
     for tree in trees() {
         let log = Log::open(&tree.sample, &Options::default()).unwrap();
-        let worst = log.problems().worst();
-        assert!(worst <= Some(Severity::Info), "{}: {:?}", tree.name(), log.problems().kept());
+        let worst = log.defects().worst();
+        assert!(worst <= Some(Severity::Info), "{}: {:?}", tree.name(), log.defects().kept());
     }
 }
 

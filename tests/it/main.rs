@@ -28,9 +28,6 @@ mod every_kind;
 mod followed;
 mod fuzz;
 mod histories;
-#[allow(dead_code, reason = "the other test binary uses all of it")]
-#[path = "../history/mod.rs"]
-mod history;
 #[cfg(feature = "cli")]
 mod history_command;
 #[cfg(all(feature = "cli", not(feature = "exhaustive")))]
@@ -57,6 +54,9 @@ mod plans;
 mod preflight;
 #[path = "../quorum/mod.rs"]
 mod quorum;
+#[allow(dead_code, reason = "the other test binary uses all of it")]
+#[path = "../history/mod.rs"]
+mod random_history;
 mod records;
 mod records_command;
 mod samples;

@@ -66,7 +66,7 @@ fn the_records_of_4_5_are_read_and_applied() {
     values.push(hex(OUT_OF_MIRROR));
     let alone = state(&values);
     assert_eq!(lines(&alone, "irror"), [""; 0]);
-    let found: Vec<_> = alone.problems().kept().iter().map(|problem| (problem.code, problem.severity)).collect();
+    let found: Vec<_> = alone.defects().kept().iter().map(|problem| (problem.code, problem.severity)).collect();
     assert_eq!(found, [(Code::DraftVersion, Severity::Info)]);
 }
 
@@ -78,7 +78,7 @@ fn a_mirror_needs_its_topic_and_ends_with_it() {
     };
     let codes = |records: &[RecordBuilder]| {
         let state = state(&bytes(records));
-        let kept = state.problems().kept().iter();
+        let kept = state.defects().kept().iter();
         kept.map(|problem| problem.code).filter(|code| *code != Code::DraftVersion).collect::<Vec<_>>()
     };
     let level = feature("metadata.version", 35);
@@ -120,7 +120,7 @@ fn epochs_count_by_themselves_until_the_records_give_them() {
         records.push(record);
         assert_eq!(leader(&state(&bytes(&records)), T), after);
     }
-    assert_eq!(state(&bytes(&records)).problems().kept(), []);
+    assert_eq!(state(&bytes(&records)).defects().kept(), []);
 }
 
 #[test]
@@ -140,5 +140,5 @@ fn mirrors_have_configs_and_acls_and_keep_their_secrets() {
     assert_eq!(configs.iter().filter(|line| line.contains("[redacted]")).count(), 2, "{configs:?}");
     assert!(configs.iter().any(|line| line.contains("source:9092")));
     assert_eq!(lines(&state, "resourceType=CLUSTER_MIRROR").len(), 1);
-    assert_eq!(state.problems().kept(), []);
+    assert_eq!(state.defects().kept(), []);
 }

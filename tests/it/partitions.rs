@@ -1,7 +1,7 @@
 //! What an image keeps so that it can answer fast for millions of partitions is what their records say.
 
-use crate::history::History;
 use crate::made::{T, change, partition, state, topic};
+use crate::random_history::History;
 use kraftlens::ids::{Offset, Uuid};
 use kraftlens::image::{BrokerList, Image, PartitionSums, Stride, Timeline};
 use kraftlens::log::Options;

@@ -108,7 +108,7 @@ fn what_is_in_reach_can_be_asked() {
     assert_eq!(runs(&later), [(6488, 9016)]);
     let ask = |path: &Path, at| open(path, Some(Moment::Offset(Offset(at))));
     // Before that only a part of the state can be told, and it is said so.
-    let worst = |at| ask(&later, at).unwrap().problems().worst();
+    let worst = |at| ask(&later, at).unwrap().defects().worst();
     assert_eq!((worst(6488), worst(6487)), (None, Some(Severity::Error)));
     // Without its first segment, what the later one cannot continue is a point by itself.
     let copy = tempfile::tempdir().unwrap();

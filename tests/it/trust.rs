@@ -27,7 +27,7 @@ fn topics(state: &State) -> Vec<String> {
 }
 
 fn codes(state: &State) -> Vec<&'static str> {
-    let problems = state.problems().kept().iter();
+    let problems = state.defects().kept().iter();
     problems.map(|f| f.code.as_str()).collect()
 }
 

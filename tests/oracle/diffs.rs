@@ -2,8 +2,8 @@
 //! state and the snapshot that Kafka writes from it, exactly what Kafka's writer drops.
 
 use crate::harness;
-use crate::history::{History, LEVELS};
 use crate::nodes::{Lines, differences, judge, kafkas, only, open, ours};
+use crate::random_history::{History, LEVELS};
 use crate::support::{samples, trees, walk};
 use kraftlens::diff::{Action, Difference};
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};

@@ -1,7 +1,7 @@
 //! Random valid histories: Kafka replays them without a fault, and kraftlens shows the same tree.
 
 use crate::harness;
-use crate::history::{History, LEVELS};
+use crate::random_history::{History, LEVELS};
 use crate::support::walk;
 use kraftlens::ids::{Epoch, Offset};
 use kraftlens::log::writer::{checkpoint_name, segment_name};

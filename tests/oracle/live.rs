@@ -44,7 +44,7 @@ fn a_node_is_followed_while_it_writes() {
         }
         steps += 1;
         let state = followed.state();
-        assert_eq!(state.problems().kept(), [], "after {steps} steps");
+        assert_eq!(state.defects().kept(), [], "after {steps} steps");
         let at = state.image().provenance().offset.0;
         if steps % 10 == 0 {
             assert_eq!(ours(&state), ours(&open(&log, Some(at))), "at {at}");

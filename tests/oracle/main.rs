@@ -9,7 +9,7 @@
 mod support;
 
 #[path = "../history/mod.rs"]
-mod history;
+mod random_history;
 
 #[allow(dead_code, reason = "the other test binary uses all of it")]
 #[path = "../made/mod.rs"]

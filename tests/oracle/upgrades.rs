@@ -2,8 +2,8 @@
 //! ClusterControlManager, on random clusters: the same decision, the same reason, the same nodes in the way.
 
 use crate::harness;
-use crate::history::random::Random;
 use crate::made;
+use crate::random_history::random::Random;
 use kraftlens::ids::Offset;
 use kraftlens::image::State;
 use kraftlens::kafka::features::{FEATURES, supported_range, supported_ranges};
@@ -275,7 +275,7 @@ fn kafka_decides_the_same_and_names_the_same_nodes() {
         made::write(&path, &made.records);
         let state = read(&path);
         // Below 3.7-IV0 no controller registers; here some did all the same, and no controller would load that.
-        let errors = state.problems().kept().iter();
+        let errors = state.defects().kept().iter();
         let mut errors = errors.filter(|f| f.severity == Severity::Error);
         // Others lack metadata.version on purpose, to see what Kafka answers then.
         let other = errors.find(|f| !matches!(f.code, Code::UnwritableState | Code::NoMetadataVersion));

@@ -1,7 +1,7 @@
 //! Random record values, whole and damaged: kraftlens has for each the text that kafka-dump-log prints.
 
 use crate::harness;
-use crate::history::random::Random;
+use crate::random_history::random::Random;
 use kraftlens::ids::{Epoch, Offset, Timestamp};
 use kraftlens::log::writer::{BatchWriter, segment_name};
 use kraftlens::record::json::record_json;

@@ -17,7 +17,7 @@ pub(super) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     if let Some((name, at)) = context.image().features().confluent() {
-        let unknown = context.state.problems().counts().filter(|(code, ..)| *code == Code::UnknownRecordType);
+        let unknown = context.state.defects().counts().filter(|(code, ..)| *code == Code::UnknownRecordType);
         let unknown = unknown.fold(0u64, |sum, (.., count)| sum.saturating_add(count));
         let what = format!("{} of its own types", counted(Thousands(unknown), "record", "records"));
         hits.headline("this cluster runs Confluent Server".to_owned());

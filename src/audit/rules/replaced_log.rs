@@ -16,7 +16,7 @@ pub(super) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let log = context.log();
-    let ahead = log.problems().kept().iter().find(|problem| problem.code == Code::SnapshotAhead);
+    let ahead = log.defects().kept().iter().find(|problem| problem.code == Code::SnapshotAhead);
     let (Some(ahead), Some(checkpoint)) = (ahead, log.checkpoint()) else {
         return;
     };

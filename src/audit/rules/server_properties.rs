@@ -336,7 +336,7 @@ fn no_identity(context: &Context<'_>, file: &ServerProperties) -> Option<Fault> 
     let dirs = ["metadata.log.dir", "log.dirs", "log.dir"].into_iter().find_map(|key| list(file, key))?;
     let (home, log) = (Path::new(dirs.first()?), context.log());
     let is_here = std::path::absolute(log.folder()?).ok()?.parent() == Some(home);
-    let is_reported = log.problems().counts().any(|(code, ..)| code == Code::NoIdentity);
+    let is_reported = log.defects().counts().any(|(code, ..)| code == Code::NoIdentity);
     (is_here && !is_reported && !log.storage().is_file(&home.join("meta.properties"))).then(|| Fault {
         what: format!("{} has no meta.properties: the node refuses to start", home.display()),
         fix: "recreate it with version=1 and the node's old node.id, cluster.id and directory.id".to_owned(),

@@ -130,7 +130,7 @@ impl Report<'_> {
         for node in self.clusters.iter().flat_map(|one| &one.cluster.nodes) {
             common.warnings.add(node.state());
             if common.strict {
-                outcome.problems.extend(node.problems().clone());
+                outcome.defects.extend(node.defects().clone());
             }
         }
         match self.request.shared.format {
@@ -175,7 +175,7 @@ pub(super) fn state_with_problems(
     let state = clusters.first().ok_or_else(|| usage("there is no metadata here"))?.best_node().state();
     common.warnings.add(state);
     let problems = causes.clone().flat_map(Cause::problems).cloned().collect();
-    Ok((state.with_problems(problems), causes.map(|cause| cause.uncounted).sum()))
+    Ok((state.with_problems(&problems), causes.map(|cause| cause.uncounted).sum()))
 }
 
 /// The prompt treats this like output that Ctrl-C cut short.

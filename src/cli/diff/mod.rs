@@ -151,11 +151,11 @@ pub(crate) fn run(args: &DiffArgs, common: &Common, console: &mut Console<'_>) -
         let count = counted(Thousands(totals.withheld), "difference", "differences");
         let _ = writeln!(console.err, "kraftlens: left out {count} that may be due to this; --untrusted shows all");
     }
-    let mut outcome = Outcome::of(before.problems());
-    outcome.problems.extend(after.problems().clone().beyond(before.problems()));
+    let mut outcome = Outcome::of(before.defects());
+    outcome.defects.extend(after.defects().clone().beyond(before.defects()));
     // A running node is often in the middle of a batch. Mentioning that would make cron send mail.
     outcome
-        .problems
+        .defects
         .retain(|problem| common.strict || (problem.code, problem.severity) != (Code::CutBatch, Severity::Warning));
     outcome.negative = args.fail_on.is_met(&totals);
     outcome.failed = inputs.is_damaged() || (!inputs.is_complete() && !outcome.negative);

@@ -43,8 +43,8 @@ pub(super) fn run(args: &HistoryArgs, options: HistoryOptions, common: &Common, 
     } else if history.events.is_empty() && !args.intervals {
         writeln!(console.err, "kraftlens: no events; name an object to see all of its changes")?;
     }
-    let mut outcome = Outcome::of(state.problems());
-    outcome.problems.extend(common.damage_of_newest(&log)?.beyond(state.problems()));
+    let mut outcome = Outcome::of(state.defects());
+    outcome.defects.extend(common.damage_of_newest(&log)?.beyond(state.defects()));
     Ok(outcome)
 }
 
@@ -89,7 +89,7 @@ pub(super) fn follow(
             }
         }
     }
-    Ok(Outcome::of(following.followed.state().problems()))
+    Ok(Outcome::of(following.followed.state().defects()))
 }
 
 fn page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {

@@ -59,8 +59,8 @@ pub(super) fn run(
     let is_empty = printer.count == 0;
     printer.end(&mut out)?;
     out.release()?;
-    let mut outcome = Outcome::of(state.problems());
-    outcome.problems.extend(common.damage_of_newest(&log)?.beyond(state.problems()));
+    let mut outcome = Outcome::of(state.defects());
+    outcome.defects.extend(common.damage_of_newest(&log)?.beyond(state.defects()));
     if is_unknown {
         console.out.flush()?;
         writeln!(console.err, "kraftlens: no record mentions this object")?;
@@ -123,7 +123,7 @@ pub(super) fn follow(
         }
         news = if following.is_past(last_offset(options.bounds)) { None } else { following.next()? };
         if news.is_none() {
-            return Ok(Outcome::of(following.followed.state().problems()));
+            return Ok(Outcome::of(following.followed.state().defects()));
         }
     }
 }

@@ -97,5 +97,5 @@ pub(crate) fn run(args: &WhatifArgs, common: &Common, console: &mut Console<'_>)
         }
         WhatifFormat::Text => console.show(&page::page(&report, common))?,
     }
-    Ok(Outcome::verdict(audit.state.problems(), report.is_harmful()))
+    Ok(Outcome::verdict(audit.state.defects(), report.is_harmful()))
 }

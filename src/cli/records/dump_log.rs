@@ -7,8 +7,8 @@ use super::jsonl::Repeats;
 use super::walk::Form;
 use crate::cli::follow::cut_words;
 use crate::ids::Offset;
-use crate::log::{Batch, Codec, Diverged, FileKind, LogFile, Record, RecordFault, RecordProblem, TimestampType};
-use crate::problem::Problem;
+use crate::log::{Batch, Codec, Diverged, FileKind, LogFile, Record, RecordDefect, RecordFault, TimestampType};
+use crate::problem::Defect;
 use crate::record::json::{Json, begin_record};
 use crate::record::{ControlFault, ControlRecord, Frame, Plan, Text, dynamic};
 use crate::record_text::{Step, secrecy};
@@ -251,12 +251,12 @@ impl Form for DumpLog {
             // Already reported with the batch.
             _ if matches!(batch.header().codec(), Codec::Unknown(_)) => {}
             // The batch may just exceed our size limit, so Kafka might still read it.
-            RecordProblem::NotInflated => out.push_str(&format!("{OURS}{fault}\n")),
+            RecordDefect::NotInflated => out.push_str(&format!("{OURS}{fault}\n")),
             _ => self.ours(fault, out),
         }
     }
 
-    fn problem(&mut self, _: &Problem, _: &mut String) {}
+    fn defect(&mut self, _: &Defect, _: &mut String) {}
 
     fn file_end(&mut self, file: &LogFile, tail: &[u8], out: &mut String) {
         if tail.is_empty() {

@@ -6,19 +6,19 @@ use crate::cli::follow::Following;
 use crate::cli::outcome::Failure;
 use crate::image::{News, NoObserver};
 use crate::log::{Log, Moment};
-use crate::problem::Problems;
+use crate::problem::Defects;
 use crate::record_text::transactions::Transactions;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Prints new records until following ends, and returns the problems found.
+/// Prints new records until following ends, and returns the defects found.
 pub(super) fn go_on(
     following: &mut Following,
     selection: &Selection,
     mut transactions: Transactions,
     to: &mut Printer<'_>,
-) -> Result<Problems, Failure> {
-    let mut problems = Problems::default();
+) -> Result<Defects, Failure> {
+    let mut defects = Defects::default();
     following.followed.read(NoObserver);
     to.out.flush()?;
     let end = match selection.to {
@@ -27,7 +27,7 @@ pub(super) fn go_on(
     };
     while !following.is_past(end) {
         let last = last_file(following.followed.log());
-        let known = following.followed.log().problems().kept().len();
+        let known = following.followed.log().defects().kept().len();
         let Some(news) = following.next()? else { break };
         let log = Arc::clone(following.followed.log());
         let (batches, before, last, known) = match news {
@@ -55,13 +55,13 @@ pub(super) fn go_on(
             before: &before,
             batches,
             last,
-            problems: log.problems().kept().get(known..).unwrap_or_default(),
+            defects: log.defects().kept().get(known..).unwrap_or_default(),
         };
-        problems.extend(walk_on(&growth, selection, &transactions, to)?.problems);
+        defects.extend(walk_on(&growth, selection, &transactions, to)?.defects);
         to.out.flush()?;
     }
-    problems.extend(following.followed.log().problems().clone());
-    Ok(problems)
+    defects.extend(following.followed.log().defects().clone());
+    Ok(defects)
 }
 
 fn within<'l>(log: &'l Log, batches: &Range<usize>) -> impl Iterator<Item = crate::log::Batch<'l>> {

@@ -1,4 +1,4 @@
-//! `--format jsonl`: one line per batch, record and problem. See docs/json.md.
+//! `--format jsonl`: one line per batch, record and defect. See docs/json.md.
 
 use super::raw;
 use super::walk::Form;
@@ -6,7 +6,7 @@ use crate::ids::{Timestamp, Uuid};
 use crate::image::DecodedRecord;
 use crate::log::{Batch, Diverged, LogFile, RecordFault};
 use crate::model::{Fields, problem_fields};
-use crate::problem::Problem;
+use crate::problem::Defect;
 use crate::record::dynamic::{self, Struct, Value};
 use crate::record::json::{Hide, Json, add_string};
 use crate::record::{ControlReading, ControlRecord, Frame, MetadataRecord, Plan, Reading, Text, Unread};
@@ -126,8 +126,8 @@ impl Form for JsonLines {
         out.push_str("}\n");
     }
 
-    fn problem(&mut self, problem: &Problem, out: &mut String) {
-        let fields = Fields::new().with("kind", "problem").and(problem_fields(problem));
+    fn defect(&mut self, defect: &Defect, out: &mut String) {
+        let fields = Fields::new().with("kind", "problem").and(problem_fields(defect, None));
         // Fields always serialize.
         out.add(&serde_json::to_string(&fields).unwrap_or_default()).add("\n");
     }

@@ -141,10 +141,10 @@ pub(crate) fn run(args: &RecordsArgs, common: &Common, console: &mut Console<'_>
         Format::DumpLog => Box::new(dump_log::DumpLog::new(reveal, terminal)),
     };
     let mut to = Printer { form, out: console.out };
-    let mut problems = log.problems().clone();
+    let mut defects = log.defects().clone();
     let walked = walk::walk(&log, &files, &selection, &transactions, &mut to)?;
     if let Some(following) = &mut following {
-        problems = follow::go_on(following, &selection, transactions, &mut to)?;
+        defects = follow::go_on(following, &selection, transactions, &mut to)?;
     }
     to.say(|form, out| form.finish(out))?;
     if !selection.is_all() && walked.shown == 0 && following.is_none() {
@@ -152,8 +152,8 @@ pub(crate) fn run(args: &RecordsArgs, common: &Common, console: &mut Console<'_>
         let begins = if begins.0 > 0 { format!("; the first one here has offset {begins}") } else { String::new() };
         writeln!(console.err, "kraftlens: no record matches{begins}")?;
     }
-    problems.extend(walked.problems);
-    Ok(Outcome::of(&problems))
+    defects.extend(walked.defects);
+    Ok(Outcome::of(&defects))
 }
 
 /// The files to print. The snapshot is included only if the log does not cover it.

@@ -7,7 +7,7 @@ use crate::cli::console::{Paint, Tone};
 use crate::cli::follow::cut_words;
 use crate::ids::{Offset, Timestamp};
 use crate::log::{Batch, Diverged, LogFile, RecordFault, TimestampType};
-use crate::problem::{Code, Problem, Severity};
+use crate::problem::{Code, Defect, Severity};
 use crate::record::{Frame, MetadataRecord, Reading};
 use crate::record_text::{Content, Line, Step};
 use crate::text::{Append as _, ByteSize, Escaped, Rfc3339, Thousands};
@@ -184,18 +184,18 @@ impl Form for Text {
         out.add(&self.paint.text(Tone::Bad, format_args!("! {fault}"))).add("\n");
     }
 
-    fn problem(&mut self, problem: &Problem, out: &mut String) {
+    fn defect(&mut self, defect: &Defect, out: &mut String) {
         // The batch line already reports these.
-        if matches!(problem.code, Code::CrcMismatch | Code::UnsupportedMagic) {
+        if matches!(defect.code, Code::CrcMismatch | Code::UnsupportedMagic) {
             return;
         }
         self.end_batch(out);
         self.unfold(out);
-        let tone = match problem.severity {
+        let tone = match defect.severity {
             Severity::Error => Tone::Bad,
             _ => Tone::Notice,
         };
-        let text = format!("! {}: {} [{}]", problem.severity, problem.summary, problem.code);
+        let text = format!("! {}: {} [{}]", defect.severity, defect.summary, defect.code);
         out.add(&self.paint.text(tone, Escaped(&text))).add("\n");
     }
 

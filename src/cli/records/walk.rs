@@ -1,5 +1,5 @@
 //! The walk over batches and records that all output formats share. It decodes and filters records and collects
-//! problems.
+//! defects.
 
 use super::jsonl::Repeats;
 use super::select::Selection;
@@ -9,7 +9,7 @@ use crate::ids::{Offset, Timestamp};
 use crate::image::Image;
 use crate::log::{Batch, Diverged, Log, LogFile, Record, RecordFault};
 use crate::model::TopicNames;
-use crate::problem::{Problem, Problems};
+use crate::problem::{Defect, Defects};
 use crate::record::{Frame, TopicRecord};
 use crate::record_text::transactions::Transactions;
 use crate::record_text::{Content, Step};
@@ -43,8 +43,8 @@ pub(super) trait Form: Sync {
     fn before_lines(&mut self, _: &mut String) {}
     /// Called for an unreadable record, or records that do not match the batch header.
     fn fault(&mut self, _: &Batch<'_>, _: &RecordFault, _: &mut String) {}
-    /// Called for a byte-level problem, at its position between batches.
-    fn problem(&mut self, _: &Problem, _: &mut String) {}
+    /// Called for a byte-level defect, at its position between batches.
+    fn defect(&mut self, _: &Defect, _: &mut String) {}
     /// Called at the end of a file, with the bytes after its last batch.
     fn file_end(&mut self, _: &LogFile, _tail: &[u8], _: &mut String) {}
     /// Called when the followed log is truncated or replaced, which invalidates the output from that offset on.
@@ -70,13 +70,13 @@ impl Printer<'_> {
 /// The result of a walk.
 #[derive(Debug, Default)]
 pub(super) struct Walked {
-    /// Problems found in any record, shown or not.
-    pub(super) problems: Problems,
+    /// Defects found in any record, shown or not.
+    pub(super) defects: Defects,
     /// How many records were shown.
     pub(super) shown: u64,
 }
 
-/// Prints the selected records of `files`. Returns their count and the problems found.
+/// Prints the selected records of `files`. Returns their count and the defects found.
 pub(super) fn walk<'l>(
     log: &'l Log,
     files: &[&'l LogFile],
@@ -85,10 +85,10 @@ pub(super) fn walk<'l>(
     to: &mut Printer<'_>,
 ) -> io::Result<Walked> {
     let mut walk = Walk::new(TopicNames::default(), selection, transactions, to);
-    let mut by_file = log.problems().by_file();
+    let mut by_file = log.defects().by_file();
     for file in files {
-        let problems = by_file.remove(&Some(&**file.path()));
-        walk.file(log, file, problems.unwrap_or_default())?;
+        let defects = by_file.remove(&Some(&**file.path()));
+        walk.file(log, file, defects.unwrap_or_default())?;
     }
     Ok(walk.walked)
 }
@@ -102,8 +102,8 @@ pub(super) struct Growth<'l> {
     pub(super) batches: Range<usize>,
     /// The file that was shown last.
     pub(super) last: Option<Arc<Path>>,
-    /// The new byte-level problems.
-    pub(super) problems: &'l [Problem],
+    /// The new byte-level defects.
+    pub(super) defects: &'l [Defect],
 }
 
 /// Continues a walk over the newly appended batches.
@@ -118,7 +118,7 @@ pub(super) fn walk_on<'l>(
     let files = growth.log.segments().iter();
     let file_of = |path: &Path| files.clone().find(|file| **file.path() == *path);
     let mut last = growth.last.clone();
-    let mut problems = growth.problems.iter().peekable();
+    let mut defects = growth.defects.iter().peekable();
     for batch in growth.batches.clone().filter_map(|index| growth.log.batch(index)) {
         let file = batch.file();
         if last.as_ref() != Some(file.path()) {
@@ -129,14 +129,14 @@ pub(super) fn walk_on<'l>(
             last = Some(Arc::clone(file.path()));
         }
         let here =
-            |f: &&Problem| f.place.file.as_ref() == Some(file.path()) && f.place.position <= Some(batch.position());
-        while let Some(problem) = problems.next_if(here) {
-            walk.problem(problem)?;
+            |f: &&Defect| f.place.file.as_ref() == Some(file.path()) && f.place.position <= Some(batch.position());
+        while let Some(defect) = defects.next_if(here) {
+            walk.defect(defect)?;
         }
         walk.batch(&batch)?;
     }
-    for problem in problems {
-        walk.problem(problem)?;
+    for defect in defects {
+        walk.defect(defect)?;
     }
     Ok(walk.walked)
 }
@@ -180,26 +180,26 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         }
     }
 
-    fn file(&mut self, log: &'l Log, file: &'l LogFile, mut problems: Vec<&Problem>) -> io::Result<()> {
+    fn file(&mut self, log: &'l Log, file: &'l LogFile, mut defects: Vec<&Defect>) -> io::Result<()> {
         self.to.say(|form, out| form.file(file, out))?;
-        problems.sort_by_key(|f| f.place.position);
-        let mut problems = problems.into_iter().peekable();
+        defects.sort_by_key(|f| f.place.position);
+        let mut defects = defects.into_iter().peekable();
         for batch in log.batches_of(file) {
-            while let Some(problem) = problems.next_if(|f| f.place.position <= Some(batch.position())) {
-                self.problem(problem)?;
+            while let Some(defect) = defects.next_if(|f| f.place.position <= Some(batch.position())) {
+                self.defect(defect)?;
             }
             self.batch(&batch)?;
         }
-        for problem in problems {
-            self.problem(problem)?;
+        for defect in defects {
+            self.defect(defect)?;
         }
         self.to.say(|form, out| form.file_end(file, tail(log, file), out))
     }
 
-    /// Prints a byte-level problem, unless records are being filtered.
-    fn problem(&mut self, problem: &Problem) -> io::Result<()> {
+    /// Prints a byte-level defect, unless records are being filtered.
+    fn defect(&mut self, defect: &Defect) -> io::Result<()> {
         if self.selection.is_all() {
-            self.to.say(|form, out| form.problem(problem, out))?;
+            self.to.say(|form, out| form.defect(defect, out))?;
         }
         Ok(())
     }
@@ -222,13 +222,13 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
                         some.clear();
                     }
                 }
-                // Legacy batches are already reported as a problem, and their records are not read.
+                // Legacy batches are already reported as a defect, and their records are not read.
                 Err(_) if batch.header().magic < 2 => {}
                 Err(fault) => {
                     self.records(batch, &some, &mut begun)?;
                     some.clear();
                     if batch.is_trusted() || (batch.counts() && !batch.is_cut()) {
-                        self.walked.problems.push(batch.fault(fault));
+                        self.walked.defects.push(batch.fault(fault));
                     }
                     if begun {
                         self.to.say(|form, out| form.fault(batch, fault, out))?;
@@ -242,8 +242,8 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
     /// Formats records on all cores, and prints them in order.
     fn records(&mut self, batch: &Batch<'l>, some: &[Framed], begun: &mut bool) -> io::Result<()> {
         let teller = Teller { names: &self.names, transactions: self.transactions, selection: self.selection };
-        let mut print = |to: &mut Printer<'_>, Told { parts, problems, shown, .. }| {
-            self.walked.problems.extend(problems);
+        let mut print = |to: &mut Printer<'_>, Told { parts, defects, shown, .. }| {
+            self.walked.defects.extend(defects);
             self.walked.shown = self.walked.shown.saturating_add(shown);
             for part in parts {
                 if !std::mem::replace(begun, true) {
@@ -299,14 +299,14 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
     }
 }
 
-/// The output and problems of one chunk of records.
+/// The output and defects of one chunk of records.
 #[derive(Default)]
 struct Told {
     /// An empty buffer for the first lines.
     spare: String,
     repeats: Repeats,
     parts: Vec<Part>,
-    problems: Problems,
+    defects: Defects,
     shown: u64,
 }
 
@@ -347,8 +347,8 @@ impl<'l> Teller<'_, 'l> {
                         .at(record.reference().position())
                         .offset(record.offset())
                 };
-                if let Some(problem) = content.problem(place) {
-                    told.problems.push(problem);
+                if let Some(defect) = content.defect(place) {
+                    told.defects.push(defect);
                 }
             }
             let (offset, time) = match in_checkpoint {

@@ -90,7 +90,7 @@ pub(crate) fn batch(path: &Path, words: &[String], common: &Common, console: &mu
         return Err(usage(format!("Kafka's shell does not accept {option}")));
     }
     let after = shell.answer(words, &[], console)?;
-    Ok(Outcome { failed: after == After::Failed, ..Outcome::of(state.problems()) })
+    Ok(Outcome { failed: after == After::Failed, ..Outcome::of(state.defects()) })
 }
 
 impl<'a> KafkaShell<'a> {

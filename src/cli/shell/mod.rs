@@ -74,7 +74,7 @@ pub(crate) fn run(args: &ShellArgs, common: &Common, console: &mut Console<'_>) 
         let state = kafka::read(path, common)?;
         let tree = ShellTree::new(Tree::new(&state, common.secrets()));
         print_notes(common, console.err);
-        report_damage(state.problems(), console.err);
+        report_damage(state.defects(), console.err);
         writeln!(console.out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")?;
         console.out.flush()?;
         return prompted(&mut KafkaShell::new(tree, true), common, console);
@@ -83,11 +83,11 @@ pub(crate) fn run(args: &ShellArgs, common: &Common, console: &mut Console<'_>) 
     let mut shell = OurShell::new(path.to_owned(), common, &state);
     if words.is_empty() {
         print_notes(common, console.err);
-        report_damage(state.problems(), console.err);
+        report_damage(state.defects(), console.err);
         return prompted(&mut shell, common, console);
     }
     let after = shell.run(&words, &[], console)?;
-    Ok(Outcome { failed: after == After::Failed, ..Outcome::of(state.problems()) })
+    Ok(Outcome { failed: after == After::Failed, ..Outcome::of(state.defects()) })
 }
 
 // Damage was reported before the first prompt, so leaving the shell is a success.

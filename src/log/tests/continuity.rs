@@ -11,7 +11,7 @@ fn flipped(byte: usize, bit: u8) -> Log {
 }
 
 #[test]
-fn a_batch_with_a_wrong_number_is_one_problem_and_loses_nothing() {
+fn a_batch_with_a_wrong_number_is_one_defect_and_loses_nothing() {
     // Offset 2 becomes 3, 0, and 2^40 + 2: the last byte, and one in the middle.
     for (byte, bit, says, kafka) in [
         (7, 1, 3, "opens the log"),
@@ -20,12 +20,12 @@ fn a_batch_with_a_wrong_number_is_one_problem_and_loses_nothing() {
         (0, 128, i64::MIN + 2, "refuses to start"),
     ] {
         let log = flipped(byte, bit);
-        let problem = only(&log);
-        assert_eq!(problem.code, Code::MisnumberedBatch, "{says}");
-        assert_eq!(problem.place.offset, Some(Offset(says)));
-        assert_eq!(problem.expected.as_deref(), Some("2"));
-        assert_eq!(problem.lost, None);
-        assert!(problem.kafka.unwrap().contains(kafka), "{says}");
+        let defect = only(&log);
+        assert_eq!(defect.code, Code::MisnumberedBatch, "{says}");
+        assert_eq!(defect.place.offset, Some(Offset(says)));
+        assert_eq!(defect.expected.as_deref(), Some("2"));
+        assert_eq!(defect.lost, None);
+        assert!(defect.kafka.unwrap().contains(kafka), "{says}");
     }
 }
 
@@ -46,11 +46,11 @@ fn the_first_batch_of_a_segment_may_have_a_wrong_number_too() {
 
 #[test]
 fn a_batch_with_a_wrong_epoch_is_named_and_not_the_next_one() {
-    let problem = only(&flipped(15, 4));
-    assert_eq!(problem.code, Code::EpochFalls);
-    assert_eq!(problem.place.offset, Some(Offset(2)));
-    assert_eq!(problem.found.as_deref(), Some("5"));
-    assert!(problem.kafka.unwrap().contains("treats 5"));
+    let defect = only(&flipped(15, 4));
+    assert_eq!(defect.code, Code::EpochFalls);
+    assert_eq!(defect.place.offset, Some(Offset(2)));
+    assert_eq!(defect.found.as_deref(), Some("5"));
+    assert!(defect.kafka.unwrap().contains("treats 5"));
     // An epoch that spans several batches is considered real.
     let two = [batch(1, 5, &[NO_OP]), batch(2, 5, &[NO_OP]), batch(3, 1, &[NO_OP])];
     let falls = only(&of_segment([batch(0, 1, &[NO_OP]), two.concat()].concat()));
@@ -61,9 +61,9 @@ fn a_batch_with_a_wrong_epoch_is_named_and_not_the_next_one() {
 fn what_a_bad_batch_held_is_told_by_its_neighbours() {
     // The last offset delta, and the record count.
     for byte in [26, 60] {
-        let problem = only(&flipped(byte, 16));
-        assert_eq!(problem.code, Code::CrcMismatch);
-        let lost = problem.lost.unwrap();
+        let defect = only(&flipped(byte, 16));
+        assert_eq!(defect.code, Code::CrcMismatch);
+        let lost = defect.lost.unwrap();
         assert_eq!(lost.records, Some(1), "byte {byte}");
         assert_eq!(lost.offsets, Some((Offset(2), Offset(2))), "byte {byte}");
     }

@@ -21,8 +21,8 @@ fn the_newest_complete_checkpoint_by_epoch_is_used() {
     assert_eq!(log.checkpoint().unwrap().header_time(), Some(TIME));
     assert_eq!((log.apply_from(), log.end()), (Offset(6), Some(Offset(12))));
     assert_eq!(log.files().len(), 3);
-    let problem = only(&log);
-    assert_eq!((problem.code, problem.severity), (Code::NoFooter, Severity::Error));
+    let defect = only(&log);
+    assert_eq!((defect.code, defect.severity), (Code::NoFooter, Severity::Error));
     let mut why: Vec<_> = log.passed_over().iter().map(|p| p.why.as_str()).collect();
     why.sort_unstable();
     let mut wanted = [
@@ -61,7 +61,7 @@ fn the_checkpoint_of_format_counts_only_while_the_log_has_no_data() {
     assert!(folder.open().checkpoint().is_some());
     let log = folder.segment(0, [leader, batch(1, 1, &[NO_OP])].concat()).open();
     assert!(log.checkpoint().is_none());
-    assert!(log.problems().is_empty());
+    assert!(log.defects().is_empty());
 }
 
 #[test]
@@ -78,7 +78,7 @@ fn a_log_that_starts_above_zero() {
     assert_eq!(gap.code, Code::StateBeforeUnknown);
     assert_eq!(gap.lost.unwrap().offsets, Some((Offset(4), Offset(9))));
     let covered = between.checkpoint(10, 1, checkpoint(1).finish()).open();
-    assert!(covered.problems().is_empty(), "old segments are deleted");
+    assert!(covered.defects().is_empty(), "old segments are deleted");
 }
 
 #[test]
@@ -106,7 +106,7 @@ fn a_checkpoint_with_the_name_of_a_later_end_is_told_by_its_time() {
     let renamed = of(TIME.0 - 1);
     let codes = codes(&renamed);
     assert_eq!(codes, [Code::SnapshotAhead, Code::SnapshotMismatch]);
-    let told = &renamed.problems().kept()[1];
+    let told = &renamed.defects().kept()[1];
     let lost = told.lost.as_ref().and_then(|lost| lost.offsets);
     assert_eq!((told.severity, lost), (Severity::Warning, Some((Offset(0), Offset(5)))));
     assert_eq!(only(&of(TIME.0)).code, Code::SnapshotAhead);
@@ -120,19 +120,19 @@ fn a_checkpoint_that_waits_for_its_deletion_is_remembered() {
         .put("00000000000000000006-0000000001.checkpoint.deleted", "")
         .put("00000000000000000006-0000000000.checkpoint.deleted", "")
         .open();
-    let problem = only(&log);
-    assert_eq!(problem.code, Code::StateBeforeUnknown);
-    let advice = &problem.fixes[0].action;
-    assert!(advice.starts_with("00000000000000000006-0000000001.checkpoint.deleted"));
+    let defect = only(&log);
+    assert_eq!(defect.code, Code::StateBeforeUnknown);
+    let name = "00000000000000000006-0000000001.checkpoint.deleted".to_owned();
+    assert_eq!(defect.circumstance, Some(crate::problem::Circumstance::DeletedSnapshot(name)));
 }
 
 #[test]
 fn a_segment_is_not_to_take_the_name_of_another_one() {
     let own = Folder::new().segment(0, segment(0, 1));
     let foreign = own.segment(6, segment(0, 1)).open();
-    let problems = foreign.problems().kept();
-    let misnamed = problems.iter().find(|problem| problem.code == Code::NameMismatch);
-    assert_eq!(misnamed.map(|problem| &problem.rename), Some(&None), "{problems:?}");
+    let defects = foreign.defects().kept();
+    let misnamed = defects.iter().find(|defect| defect.code == Code::NameMismatch);
+    assert_eq!(misnamed.map(|defect| &defect.rename), Some(&None), "{defects:?}");
 }
 
 #[test]
@@ -213,8 +213,8 @@ fn a_hint_names_the_metadata_folder() {
 fn a_bad_side_file_is_an_error() {
     let folder = Folder::new().segment(0, segment(0, 1)).put("quorum-state", "?");
     let log = folder.open();
-    let problem = only(&log);
-    assert_eq!((problem.code, problem.severity), (Code::BadSideFile, Severity::Error));
+    let defect = only(&log);
+    assert_eq!((defect.code, defect.severity), (Code::BadSideFile, Severity::Error));
     assert!(log.side_files().quorum_state.is_none());
 }
 
@@ -231,7 +231,7 @@ fn links_to_nowhere_and_pipes_do_not_stop_a_folder() {
     }
     let log = folder.open();
     assert_eq!(codes(&log), [Code::UnreadableFile, Code::BadSideFile]);
-    assert_eq!(log.problems().kept()[0].place.file.as_deref(), Some(link.as_path()));
+    assert_eq!(log.defects().kept()[0].place.file.as_deref(), Some(link.as_path()));
     let passed: Vec<_> = log.passed_over().iter().map(|p| p.kind.as_str()).collect();
     assert_eq!(passed, ["segment", "checkpoint"]);
     assert_eq!(log.log_end(), Some(Offset(12)));

@@ -6,7 +6,7 @@ use crate::image::{Image, TransactionEnd};
 use crate::kafka::secrets;
 use crate::log::{FileKind, LogFile, Origin, SideFiles};
 use crate::model::{Fields, Id, Named, Object, Part, Sink, Value};
-use crate::problem::{Code, Consequence, Evidence, Fix, Offered, Problem, Witness};
+use crate::problem::{Code, Consequence, Defect, Evidence, Fix, Offered, Problem, Witness};
 use crate::record::Frame;
 use crate::source::RecordRef;
 use crate::text::{Hex, named};
@@ -190,51 +190,51 @@ pub(in crate::model) static PROBLEM: &[Field] = &[
     Field::new("severity", T::Text, "", "info, warning or error")
         .one_of(|| vec!["info", "warning", "error"])
         .usual()
-        .problem(|p, to| to.put(p.severity.to_string())),
+        .defect(|p, to| to.put(p.severity.to_string())),
     Field::new("code", T::Text, "", "its code, for `kraftlens explain`")
         .usual()
-        .problem(|p, to| to.put(p.code.as_str())),
-    Field::new("summary", T::Text, "", "what is wrong").usual().problem(|p, to| to.put(&*p.summary)),
+        .defect(|p, to| to.put(p.code.as_str())),
+    Field::new("summary", T::Text, "", "what is wrong").usual().defect(|p, to| to.put(&*p.summary)),
     Field::new("damage", T::Bool, "", "bytes or records are damaged, missing or not understood")
-        .problem(|p, to| to.put(p.code.is_damage())),
+        .defect(|p, to| to.put(p.code.is_damage())),
     Field::new("file", T::Text, "", "where")
         .usual()
-        .problem(|p, to| to.put(p.place.file.as_ref().map(|file| file.to_string_lossy()))),
-    Field::new("position", T::Number, "byte", "where in the file").usual().problem(|p, to| to.put(p.place.position)),
+        .defect(|p, to| to.put(p.place.file.as_ref().map(|file| file.to_string_lossy()))),
+    Field::new("position", T::Number, "byte", "where in the file").usual().defect(|p, to| to.put(p.place.position)),
     Field::new("offset", T::Number, "offset", "where in the log; in a snapshot, inside the file")
         .usual()
-        .problem(|p, to| to.put(p.place.offset)),
+        .defect(|p, to| to.put(p.place.offset)),
     Field::new("time", T::Time, "", "the time of that record").read(|o, to| {
         let at = problem(o).and_then(|p| o.log().at_place(&p.place));
         to.put(at.map(|(batch, record)| record.map_or(batch.header().max_timestamp, |r| batch.origin(&r).time)));
     }),
-    Field::new("expected", T::Text, "", "what should be there").problem(|p, to| to.put(p.expected.as_deref())),
-    Field::new("found", T::Text, "", "what is there").problem(|p, to| to.put(p.found.as_deref())),
+    Field::new("expected", T::Text, "", "what should be there").defect(|p, to| to.put(p.expected.as_deref())),
+    Field::new("found", T::Text, "", "what is there").defect(|p, to| to.put(p.found.as_deref())),
     Field::new("against", T::Fields, "", "what it conflicts with, and where")
-        .problem(|p, to| side(p.other.as_ref(), to)),
-    Field::new("because", T::Fields, "", "the damage that caused it").problem(|p, to| side(p.because.as_ref(), to)),
+        .defect(|p, to| side(p.other.as_ref(), to)),
+    Field::new("because", T::Fields, "", "the damage that caused it").defect(|p, to| side(p.because.as_ref(), to)),
     Field::new("lostRecords", T::Number, "records", "records lost by it")
-        .problem(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.records))),
+        .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.records))),
     Field::new("lostFrom", T::Number, "offset", "first offset lost by it")
-        .problem(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.offsets).map(|(first, _)| first))),
+        .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.offsets).map(|(first, _)| first))),
     Field::new("lostTo", T::Number, "offset", "last offset lost by it")
-        .problem(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last))),
+        .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last))),
     Field::new("lostBytes", T::Size, "bytes", "bytes lost by it")
-        .problem(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.bytes).map(Value::Size).as_ref())),
-    Field::new("readable", T::Fields, "", "batches that are readable but not applied").problem(|p, to| {
+        .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.bytes).map(Value::Size).as_ref())),
+    Field::new("readable", T::Fields, "", "batches that are readable but not applied").defect(|p, to| {
         let all: Vec<Value> = p.offered.iter().map(|batch| offered(batch).into()).collect();
         to.all(all.iter());
     }),
-    Field::new("kafka", T::Text, "", "what Kafka does with it").problem(|p, to| to.put(p.kafka.as_deref())),
+    Field::new("kafka", T::Text, "", "what Kafka does with it").defect(|p, to| to.put(p.kafka.as_deref())),
     Field::new("effect", T::Text, "", "the same as a fixed value, if it affects a node's start")
-        .problem(|p, to| to.put(p.effect.map(|effect| effect.name()))),
+        .defect(|p, to| to.put(p.effect.map(|effect| effect.name()))),
     Field::new("details", T::Fields, "", "further facts for people").problem(|p, to| {
         let detail =
             |(label, text): &(String, String)| Fields::new().with("label", &**label).with("text", &**text).into();
         to.all(p.details.iter().map(detail).collect::<Vec<Value>>().iter());
     }),
     Field::new("restLoads", T::Bool, "", "whether the rest would load without this record")
-        .problem(|p, to| to.put(p.rest_loads)),
+        .defect(|p, to| to.put(p.rest_loads)),
     Field::new("evidence", T::Fields, "", "the affected objects")
         .problem(|p, to| to.put(p.evidence.as_ref().map(evidence).as_ref())),
     Field::new("consequences", T::Fields, "", "counts of affected partitions").problem(|p, to| {
@@ -262,16 +262,19 @@ fn fix(fix: &Fix) -> Fields {
 }
 
 /// The non-empty fields of a problem that can be computed without the log.
-pub fn problem_fields(problem: &Problem) -> Fields {
-    let fields =
-        PROBLEM.iter().filter_map(|field| Some(Named { name: field.name.into(), value: field.of_problem(problem)? }));
+pub fn problem_fields(defect: &Defect, problem: Option<&Problem>) -> Fields {
+    let fields = PROBLEM.iter().map(|field| {
+        let mut kept = crate::model::Keep::default();
+        field.write_problem(defect, problem, &mut kept);
+        Named { name: field.name.into(), value: kept.value() }
+    });
     fields.filter(|field| !field.value.is_nothing()).collect()
 }
 
 /// Gives problems the same shape in every output.
 impl Serialize for Problem {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        problem_fields(self).serialize(to)
+        problem_fields(self, Some(self)).serialize(to)
     }
 }
 
@@ -304,9 +307,9 @@ pub fn place_fields(place: &Place) -> Fields {
     fields
 }
 
-fn problem<'a>(object: &Object<'a>) -> Option<&'a Problem> {
+fn problem<'a>(object: &Object<'a>) -> Option<&'a Defect> {
     match object.part() {
-        Part::Problem(problem) => Some(problem),
+        Part::Problem(defect, _) => Some(defect),
         _ => None,
     }
 }

@@ -11,7 +11,7 @@ pub(super) mod topics;
 use super::{Derived, Keep, Object, Part, Sink, Value};
 use crate::ids::Uuid;
 use crate::image::{BrokerList, Directories, Partition};
-use crate::problem::Problem;
+use crate::problem::{Defect, Problem};
 use crate::text::named;
 use std::fmt;
 
@@ -98,7 +98,9 @@ enum Get {
     Directories,
     /// Read from the object's own records.
     Read(fn(&Object<'_>, &mut dyn Sink)),
-    /// Read from a problem, without the log.
+    /// Read from a defect, without the log.
+    Defect(fn(&Defect, &mut dyn Sink)),
+    /// Read from what a diagnosis adds to a defect, without the log.
     Problem(fn(&Problem, &mut dyn Sink)),
     /// Derived from the whole state. Never compared.
     Derive(for<'a> fn(&Object<'a>, &Derived<'a>, &mut dyn Sink)),
@@ -179,6 +181,11 @@ impl Field {
         self
     }
 
+    pub(super) const fn defect(mut self, get: fn(&Defect, &mut dyn Sink)) -> Self {
+        self.get = Get::Defect(get);
+        self
+    }
+
     pub(super) const fn problem(mut self, get: fn(&Problem, &mut dyn Sink)) -> Self {
         self.get = Get::Problem(get);
         self
@@ -223,8 +230,8 @@ impl Field {
             Get::Brokers(list) => to.put(object.view().map(|view| view.list(list))),
             Get::Directories => to.all(directories(object).map(topics::Directory)),
             Get::Read(get) => get(object, to),
-            Get::Problem(get) => match object.part() {
-                Part::Problem(problem) => get(problem, to),
+            Get::Defect(_) | Get::Problem(_) => match object.part() {
+                Part::Problem(defect, problem) => self.write_problem(defect, problem, to),
                 _ => to.null(),
             },
             Get::Derive(get) => match derived {
@@ -234,14 +241,13 @@ impl Field {
         }
     }
 
-    /// The field's value for `problem`, or `None` if it requires the log.
-    pub(super) fn of_problem(&self, problem: &Problem) -> Option<Value> {
-        let Get::Problem(get) = self.get else {
-            return None;
-        };
-        let mut kept = Keep::default();
-        get(problem, &mut kept);
-        Some(kept.value())
+    /// Writes a field of a defect or problem, or null if it requires the log.
+    pub(super) fn write_problem(&self, defect: &Defect, problem: Option<&Problem>, to: &mut dyn Sink) {
+        match (self.get, problem) {
+            (Get::Defect(get), _) => get(defect, to),
+            (Get::Problem(get), Some(problem)) => get(problem, to),
+            _ => to.null(),
+        }
     }
 
     pub fn value<'a>(&self, object: &Object<'a>, derived: Option<&Derived<'a>>) -> Value {

@@ -242,5 +242,5 @@ fn a_replica_on_a_lost_disk_does_not_lead() {
     let follows: Vec<_> = lost.unwrap().consequences.iter().map(|all| (all.kind.label(), all.partitions)).collect();
     assert_eq!(follows, [("offline", 1)]);
     let (offline, lost) = on(D1);
-    assert_eq!((offline.because, lost), (None, None));
+    assert_eq!((offline.defect.because, lost), (None, None));
 }

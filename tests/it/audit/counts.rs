@@ -1,6 +1,6 @@
 //! The audit's counts of partitions against those of the state, on random histories.
 
-use crate::history::History;
+use crate::random_history::History;
 use kraftlens::analysis::PartitionCounts;
 use kraftlens::audit::{Audit, Parameters, audit};
 use kraftlens::log::{Log, Options};

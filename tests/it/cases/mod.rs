@@ -18,7 +18,7 @@ use crate::cli::{arg, case as input, cluster_of, kraftlens};
 use kraftlens::image::State;
 use kraftlens::log::{Log, Options};
 use kraftlens::model::Derived;
-use kraftlens::problem::{Code, Problem, Severity};
+use kraftlens::problem::{Code, Defect, Severity};
 use kraftlens::text::Rfc3339;
 use kraftlens::tree::{Node, Secrets, Tree};
 use serde_json::Value;
@@ -49,7 +49,7 @@ impl Case {
 
     /// A message: the case and the fact.
     fn says(&self, fact: &str) -> String {
-        let found = self.state.problems().kept();
+        let found = self.state.defects().kept();
         let found: Vec<_> = found.iter().map(|f| format!("{} {}: {}", f.severity, f.code, f.summary)).collect();
         format!("{}: {fact}\nproblems: {found:#?}", self.name)
     }
@@ -113,8 +113,8 @@ impl Case {
         assert_eq!(found, wanted, "{}", self.says("state as of"));
     }
 
-    fn found(&self, severity: Severity) -> Vec<&Problem> {
-        let all = self.state.problems().kept();
+    fn found(&self, severity: Severity) -> Vec<&Defect> {
+        let all = self.state.defects().kept();
         all.iter().filter(|f| f.severity == severity).collect()
     }
 
@@ -130,14 +130,14 @@ impl Case {
     /// That there is no problem of any weight.
     #[track_caller]
     fn is_clean(&self) {
-        let found = self.state.problems();
+        let found = self.state.defects();
         assert!(found.is_empty(), "{}", self.says("no problems at all"));
     }
 
     /// That there is one problem and no other.
     #[track_caller]
-    fn only(&self, code: Code, severity: Severity) -> &Problem {
-        let all = self.state.problems().kept();
+    fn only(&self, code: Code, severity: Severity) -> &Defect {
+        let all = self.state.defects().kept();
         let found: Vec<_> = all.iter().map(|f| (f.code, f.severity)).collect();
         assert_eq!(found, [(code, severity)], "{}", self.says("one problem"));
         &all[0]
@@ -175,7 +175,7 @@ impl Case {
     }
 
     /// The position of the batch that a problem's place is in.
-    fn batch_position(&self, problem: &Problem) -> u64 {
+    fn batch_position(&self, problem: &Defect) -> u64 {
         let (batch, _) = self.log.at_place(&problem.place).expect("the place is in a batch");
         batch.position().0
     }

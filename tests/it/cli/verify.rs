@@ -71,7 +71,7 @@ fn thousands_of_one_kind_are_counted_on_one_screen() {
         |cause: &serde_json::Value| 1 + items(&cause["symptoms"]).len() as u64 + cause["uncounted"].as_u64().unwrap();
     let reported: u64 = items(&cluster["problems"]).iter().map(count).sum();
     let log = kraftlens::log::Log::open(dir.path(), &Default::default()).unwrap();
-    let found: u64 = kraftlens::image::State::read(log.into()).problems().counts().map(|(.., count)| count).sum();
+    let found: u64 = kraftlens::image::State::read(log.into()).defects().counts().map(|(.., count)| count).sum();
     assert!(found > 1000 && reported >= found, "{reported} of {found}");
 }
 

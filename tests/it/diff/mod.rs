@@ -4,8 +4,8 @@
 mod properties;
 mod risk;
 
-use crate::history::{History, LEVELS};
 use crate::nodes::{Lines, differences, judge, kafkas, only, open, ours};
+use crate::random_history::{History, LEVELS};
 use crate::support::{samples, trees};
 use kraftlens::diff::{Action, Selection, Term};
 use kraftlens::image::State;

@@ -1,8 +1,8 @@
 //! What scripts rely on, over random histories.
 
 use crate::cli::{arg, kraftlens};
-use crate::history::{History, LEVELS};
 use crate::nodes::{differences, open};
+use crate::random_history::{History, LEVELS};
 use crate::support::samples;
 use kraftlens::diff::{Comparison, Danger, Selection, facts};
 use kraftlens::ids::Offset;

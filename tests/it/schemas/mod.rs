@@ -263,7 +263,7 @@ impl Setting {
 }
 
 fn codes(state: &State) -> Vec<Code> {
-    state.problems().kept().iter().map(|f| f.code).collect()
+    state.defects().kept().iter().map(|f| f.code).collect()
 }
 
 #[test]
@@ -417,7 +417,7 @@ fn a_known_record_of_a_version_that_is_given_is_applied_by_name() {
         let state = here.state(false, assume);
         assert!(state.image().topics().by_name("orders").is_none());
         assert_eq!(codes(&state), [Code::UnknownRecordVersion, Code::UnknownTopic]);
-        let follows = &state.problems().kept()[1];
+        let follows = &state.defects().kept()[1];
         let (cause, _) = follows.because.as_ref().unwrap();
         assert_eq!(cause.offset.map(|o| o.0), Some(1));
     }
@@ -462,7 +462,7 @@ fn a_version_that_nobody_knows_is_applied_when_that_is_asked_for_and_no_byte_is_
     let assumed = here.state(false, true);
     assert_eq!(codes(&assumed), [Code::UnknownRecordVersion]);
     assert_eq!(brokers(&assumed), [(3, false, true)]);
-    let words = &assumed.problems().kept()[0].summary;
+    let words = &assumed.defects().kept()[0].summary;
     assert!(words.contains("layout of version 5"), "{words}");
     assert_eq!(here.run(&["ls", "--strict", "--assume-compatible"]).status, 2);
 
@@ -483,7 +483,7 @@ fn a_field_of_another_type_is_told_and_nothing_of_the_record_is_applied() {
     let here = Setting::of(&[("t.json", &schema)], &[LEVEL.to_vec(), value]);
     let state = here.state(true, false);
     assert_eq!(codes(&state), [Code::UnknownRecordVersion]);
-    let words = &state.problems().kept()[0].summary;
+    let words = &state.defects().kept()[0].summary;
     assert!(words.contains("TopicRecord.TopicId"), "{words}");
     assert_eq!(state.image().topics().len(), 0);
 }

@@ -98,7 +98,7 @@ fn the_cause_of_a_conflict_is_found_with_given_schemas() {
         let before = [made::feature("metadata.version", 33), made::topic("orders", id), removal];
         let values: Vec<_> = before.iter().map(|one| one.to_bytes().unwrap()).chain([CHANGE_4.to_vec()]).collect();
         let state = Setting::of(&schemas, &values).state(true, false);
-        let conflict = state.problems().kept().iter().find(|problem| problem.code == Code::UnknownTopic).unwrap();
+        let conflict = state.defects().kept().iter().find(|problem| problem.code == Code::UnknownTopic).unwrap();
         conflict.other.as_ref().and_then(|(place, _)| place.offset)
     };
     assert_eq!([Uuid([9; 16]), made::T].map(removed_at), [Some(Offset(2)), None]);

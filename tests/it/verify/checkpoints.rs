@@ -170,7 +170,7 @@ fn checkpoints_that_the_state_does_not_rest_on_are_checked_too() {
         let report = folder.report();
         codes(&report, opened.map(|code| (ERROR, code)).or(verified).as_slice());
         let log = kraftlens::log::Log::open(&folder.path(), &Default::default()).unwrap();
-        let found: Vec<_> = log.problems().kept().iter().map(|f| f.code).collect();
+        let found: Vec<_> = log.defects().kept().iter().map(|f| f.code).collect();
         assert_eq!(found, opened.as_slice(), "{} bytes", bytes.len());
         // The newer one is loaded.
         assert!(report.at_start.is_empty(), "{:?}", report.at_start);

@@ -5,7 +5,7 @@ use super::inputs::{Folder, codes, level, topic};
 use super::{Report, grave, report, told};
 use crate::support::{has_facts, project};
 use kraftlens::ids::{Offset, Uuid};
-use kraftlens::problem::{Code, Problem, Severity, StartupEffect};
+use kraftlens::problem::{Code, Defect, Severity, StartupEffect};
 use kraftlens::record::record;
 
 const ERROR: Severity = Severity::Error;
@@ -22,7 +22,7 @@ fn partition(topic: u8) -> Vec<u8> {
         .unwrap()
 }
 
-fn of(report: &Report, code: Code) -> &Problem {
+fn of(report: &Report, code: Code) -> &Defect {
     let mut all = report.problems.kept().iter();
     all.find(|f| f.code == code).unwrap_or_else(|| panic!("{code}:\n{}", told(report)))
 }

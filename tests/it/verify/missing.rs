@@ -7,7 +7,7 @@ use crate::support::{has_facts, project, samples};
 use kraftlens::ids::Offset;
 use kraftlens::image::State;
 use kraftlens::log::{Log, Options, Trust};
-use kraftlens::problem::{Code, Problem, Severity, StartupEffect};
+use kraftlens::problem::{Code, Defect, Severity, StartupEffect};
 use kraftlens::tree::{Secrets, Tree};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -77,7 +77,7 @@ impl Copy {
     }
 }
 
-fn missing(report: &Report) -> &Problem {
+fn missing(report: &Report) -> &Defect {
     let mut all = report.problems.kept().iter();
     let found = all.find(|f| f.code == Code::MissingEnd);
     found.unwrap_or_else(|| panic!("{}", told(report)))

@@ -14,7 +14,7 @@ use crate::support::{project, samples, trees};
 use kraftlens::evidence::Node;
 use kraftlens::log::{Log, Options};
 use kraftlens::predict::{Startup, StartupEvent};
-use kraftlens::problem::{Code, Problem, Problems, Severity, StartupEffect};
+use kraftlens::problem::{Code, Defect, Defects, Severity, StartupEffect};
 use kraftlens::verify::check_every_record;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -22,7 +22,7 @@ use std::sync::Arc;
 
 /// What the checks find in a directory, before a diagnosis ranks it, and what Kafka would do with it.
 struct Report {
-    problems: Problems,
+    problems: Defects,
     at_start: Vec<StartupEvent>,
     batches: usize,
 }
@@ -44,7 +44,7 @@ impl Report {
 fn report(path: &Path) -> Report {
     let log = Log::open(path, &Options::default()).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     let node = Node::from_log(Arc::new(log));
-    let mut problems = node.problems().clone();
+    let mut problems = node.defects().clone();
     problems.extend(check_every_record(&node.log).beyond(&problems));
     Report { problems, at_start: Startup::predict(&node).events, batches: node.log.batch_count() }
 }
@@ -52,7 +52,7 @@ fn report(path: &Path) -> Report {
 /// What was found, with byte and offset; -1 where there is none.
 fn found(report: &Report) -> Vec<(Severity, Code, i64, i64)> {
     let all = report.problems.kept().iter();
-    let place = |f: &Problem| {
+    let place = |f: &Defect| {
         let byte = f.place.position.map_or(-1, |p| i64::try_from(p.0).unwrap());
         (byte, f.place.offset.map_or(-1, |o| o.0))
     };

@@ -8,7 +8,7 @@ use kraftlens::ids::{Epoch, Offset, Uuid};
 use kraftlens::image::State;
 use kraftlens::log::writer::CheckpointWriter;
 use kraftlens::log::{Base, Log, Options};
-use kraftlens::problem::{Code, Problem, Severity};
+use kraftlens::problem::{Code, Defect, Severity};
 use kraftlens::record::record;
 use kraftlens::verify::check_snapshot;
 use std::fs;
@@ -16,7 +16,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// What the diagnosis finds between a directory's newest snapshot and its log.
-fn differences(path: &Path) -> Vec<Problem> {
+fn differences(path: &Path) -> Vec<kraftlens::problem::Problem> {
     let answer = assess_path(path);
     let all = answer.diagnosis.causes.iter().flat_map(|cause| cause.problems());
     all.filter(|problem| problem.code == Code::SnapshotDiffers).cloned().collect()
